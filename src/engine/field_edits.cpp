@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "runtime/text/cell_values.hpp"
+#include "tables/masks/column_patterns.hpp"
 #include "tables/similar_name.hpp"
 
 namespace flexi::engine {
@@ -13,6 +14,11 @@ using runtime::JsonMember;
 
 bool is_same_field(std::string_view one, std::string_view other) {
   return tables::loose_name(one) == tables::loose_name(other);
+}
+
+bool excludes_field(std::string_view exclusion, std::string_view field) {
+  if (!tables::is_column_pattern(exclusion)) return is_same_field(exclusion, field);
+  return tables::pattern_matches(tables::loose_name(exclusion), tables::loose_name(field));
 }
 
 std::string with_iso_date(std::string_view text, const rows::Row& row) {
@@ -30,9 +36,11 @@ void remove_columns(rows::Schema& schema, const tables::Names& names) {
 }
 
 const std::string* FieldEditor::removal_of(std::string_view field) const {
-  const auto found = std::ranges::find_if(edits_.removed, [&](const std::string& name) {
+  auto found = std::ranges::find_if(edits_.removed, [&](const std::string& name) {
     return name == field || (edits_.removes_similar_names && is_same_field(name, field));
   });
+  if (found == edits_.removed.end() && edits_.removes_similar_names)
+    found = std::ranges::find_if(edits_.removed, std::bind_back(excludes_field, field));
   return found == edits_.removed.end() ? nullptr : &*found;
 }
 

@@ -19,6 +19,8 @@ namespace flexi::engine {
 
 /// Whether two names differ at most in case, spaces and hyphens.
 bool is_same_field(std::string_view one, std::string_view other);
+/// @param exclusion a name, or a pattern
+bool excludes_field(std::string_view exclusion, std::string_view field);
 /// A date in ISO 8601 if its file has the option `dates`, and any other value as it is.
 std::string with_iso_date(std::string_view text, const rows::Row& row);
 /// Also a key that has one of them.
@@ -31,7 +33,7 @@ struct FieldEdits {
   };
 
   tables::Names removed{};
-  bool removes_similar_names = false;  ///< by is_same_field(), for a source without a catalog
+  bool removes_similar_names = false;  ///< by excludes_field(), for a source without a catalog
   std::optional<Constant> added{};
   std::string last_field{};  ///< stays the last one
 };

@@ -2,7 +2,6 @@
 #include "engine/sync.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "engine/group_runs.hpp"
@@ -34,24 +33,6 @@ void report_left_tables(const SyncJob& job, const SyncObserver& observer) {
   }
 }
 
-void report_unmasked(const SyncJob& job, const std::vector<SyncedTable>& results, const SyncObserver& observer) {
-  const bool has_masks = std::ranges::any_of(job.inputs, [](auto& input) { return !input.masks.empty(); });
-  const bool is_first = std::ranges::all_of(results, [](auto& table) { return table.is_new || table.error; });
-  for (std::size_t i = 0; has_masks && !is_first && i < results.size(); ++i) {
-    const auto& input = job.inputs[i];
-    if (results[i].is_new && input.required_masks.empty())
-      observer.diagnostics->accept({"not-masked"_code,
-                                    "the new table " + input.name + " is copied without masks of its own"});
-    const auto& changes = results[i].changes;
-    std::set<std::string> columns(changes.added.begin(), changes.added.end());
-    columns.insert(changes.arrived.begin(), changes.arrived.end());
-    for (const auto& column : columns)
-      if (!tables::has_name(input.masks, column))
-        observer.diagnostics->accept({"not-masked"_code,
-                                      "the new column " + input.name + "." + column + " is copied without a mask"});
-  }
-}
-
 }  // namespace
 
 Result<std::vector<SyncedTable>> run_sync(const SyncJob& job, const SyncObserver& observer) {
@@ -66,7 +47,6 @@ Result<std::vector<SyncedTable>> run_sync(const SyncJob& job, const SyncObserver
   }
   FLEXI_TRY(const auto groups, retries.run([&] { return groups_of(job, api_tables); }));
   auto results = run_groups(job, observer, api_tables, groups);
-  report_unmasked(job, results, observer);
   const bool has_failed = std::ranges::any_of(results, [](auto& table) { return table.error.has_value(); });
   if (job.selects && !has_failed) report_left_tables(job, observer);
   return results;

@@ -19,6 +19,7 @@
 #include "engine/table_run.hpp"
 #include "rows/column_spellings.hpp"
 #include "runtime/telemetry/diagnostic_log.hpp"
+#include "tables/masks/leaks.hpp"
 #include "tables/table_source.hpp"
 
 namespace flexi::engine {
@@ -52,6 +53,10 @@ struct SyncInput {
   Names removed_fields{};                   ///< by the steps `remove`
   Names excluded{}, required_exclusions{};  ///< columns; the latter have not been checked against a catalog
   std::string masked_original{};            ///< a table with masks, whose columns this one has
+  Names required_columns{};                 ///< that steps hide, and that a source with known columns must have
+  tables::ColumnDecisions decisions{};
+  bool guards_columns = false;    ///< a new column that could hold text needs a decision
+  bool needs_acceptance = false;  ///< it is refused unless an earlier run has synced it
 
   std::optional<Names> key{};
   std::string cursor{};

@@ -3,8 +3,10 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "engine/table_read.hpp"
+#include "tables/masks/column_patterns.hpp"
 
 namespace flexi::engine {
 
@@ -14,7 +16,7 @@ using tables::has_name;
 namespace {
 
 bool has_same_field(const Names& names, const std::string& field) {
-  return std::ranges::any_of(names, std::bind_front(is_same_field, field));
+  return std::ranges::any_of(names, std::bind_back(excludes_field, field));
 }
 
 }  // namespace
@@ -40,7 +42,8 @@ Result<void> TableRead::check_earlier_masks() const {
   const auto* side_effect =
       survey_.state.is_followed ? ". That deletes the rows that the source has purged, unless you also add --keep" : "";
   for (const auto& field : survey_.state.masks)
-    if (!has_name(input_.masks, field) && !has_same_field(input_.excluded, field))
+    if (!tables::find_column_rule(input_.decisions.masks | std::views::keys, field) &&
+        !has_same_field(input_.excluded, field))
       return core::conflict(
           job_.sink->name_of(table_) + ": the last run masked \"" + field +
           "\". Repeat that --mask, or add --force to copy its real values. If it was renamed, mask its "
@@ -65,8 +68,8 @@ void TableRead::observe_masks(const rows::Row& row) {
     const auto is_namesake = [name = field.name](const std::string& mask) {
       return mask.size() == name.size() && ::strncasecmp(mask.data(), name.data(), name.size()) == 0;
     };
-    if (std::ranges::any_of(input_.masks, is_namesake) && !masked_fields_.contains(field.name))
-      masked_fields_.emplace(field.name);
+    if (const auto* mask = tables::find_column_rule(input_.masks, field.name)) masked_fields_.insert(*mask);
+    else if (std::ranges::any_of(input_.masks, is_namesake)) masked_fields_.emplace(field.name);
   }
 }
 
@@ -93,8 +96,9 @@ Result<void> TableRead::check_exclusions(const Names& found) {
   const bool shows_all_fields = has_schema || (result_.read > 0 && !result_.is_partial);
   excluded_fields_.clear();
   for (const auto& field : input_.excluded) {
-    const bool is_found = has_same_field(found, field) || has_same_field(omitted_, field);
-    const bool was_found = has_same_field(survey_.state.excluded, field);
+    const bool is_found =
+        has_same_field(found, field) || std::ranges::any_of(omitted_, std::bind_front(excludes_field, field));
+    const bool was_found = std::ranges::any_of(survey_.state.excluded, std::bind_front(is_same_field, field));
     if (is_found || has_schema || (was_found && !shows_all_fields)) excluded_fields_.push_back(field);
     if (is_found || !shows_all_fields) continue;
     if (has_name(input_.required_exclusions, field))

@@ -125,7 +125,8 @@ void add_sync(Commands& commands) {
   add_text("--loaded-at", "COLUMN", job.loaded_at, "Add a column with the time at which each row was last written");
   add_text("--include", "PATTERN", job.include, "Only these tables, such as orders or 'sales.*'; repeatable");
   add_text("--exclude", "PATTERN", job.exclude, "Not these tables; repeatable");
-  add_text("--exclude-column", "[TABLE.]COLUMN", job.exclude_columns, "Never copy this column; repeatable");
+  add_text("--exclude-column", "[TABLE.]COLUMN", job.exclude_columns,
+           "Never copy this column, or those of a pattern such as '*.*token*'; repeatable");
   add_text("--table", "NAME", job.table, "The only table, for each address that names none");
   add_text("--schema", "NAME", job.schema,
            "The schema of the destination if that is a database, and otherwise of the source");

@@ -6,6 +6,7 @@
 
 #include "apps/flows/endpoints.hpp"
 #include "connectors/http/api_source.hpp"
+#include "tables/masks/column_patterns.hpp"
 
 namespace flexi::apps {
 
@@ -28,10 +29,10 @@ tables::Names link_columns(const SyncInput& parent) {
 
 Result<void> check_child_masks(const SyncInput& child, const SyncInput& parent, const ChildOptions& options) {
   for (const auto& field : options.fields)
-    if (tables::has_name(parent.masks, field.segments.front().name))
+    if (tables::find_column_rule(parent.masks, field.segments.front().name))
       return core::invalid_argument("the address of " + child.name + " needs " + field.text + ", which is masked");
   for (const auto& column : child.child->columns)
-    if (tables::has_name(child.masks, column))
+    if (tables::find_column_rule(child.masks, column))
       return core::invalid_argument(child.name + "." + column + " is its parent's key, so mask it there");
   return core::ok();
 }

@@ -10,6 +10,7 @@
 #include "connectors/mysql/read/denied_columns.hpp"
 #include "drivers/endpoint/suggestion.hpp"
 #include "engine/field_edits.hpp"
+#include "tables/masks/column_patterns.hpp"
 #include "tables/schema.hpp"
 
 namespace flexi::apps {
@@ -33,6 +34,7 @@ class Exclusion {
   }
 
   Result<void> apply() {
+    if (tables::is_column_pattern(column_)) return apply_pattern();
     std::vector<SourcePart*> lacking, undescribed;
     for (auto& part : source_.parts) {
       if (!concerns(part)) continue;
@@ -56,11 +58,26 @@ class Exclusion {
   }
 
  private:
+  /// It need not match, because it is also meant for future columns.
+  Result<void> apply_pattern() {
+    if (column_ == text_ && text_.contains('.'))
+      return core::invalid_argument("--exclude-column " + text_ + " matches no table of the source");
+    for (auto& part : source_.parts) {
+      if (!concerns(part)) continue;
+      if (part.schema.columns.empty()) part.input.excluded.push_back(column_);
+      for (const auto& column : part.schema.columns)
+        if (engine::excludes_field(column_, column.name)) part.input.excluded.push_back(column.name);
+    }
+    return core::ok();
+  }
+
   bool concerns(const rows::Schema& table) const {
     return tables::Selection::matches(pattern_, table.schema, table.table);
   }
   bool concerns(const SourcePart& part) const {
-    return pattern_ == alias_ || tables::Selection::matches(pattern_, "", part.input.name) || concerns(part.schema);
+    const auto is_named = [this](const std::string& name) { return tables::Selection::matches(pattern_, "", name); };
+    return pattern_ == alias_ || is_named(part.input.name) || concerns(part.schema) ||
+           std::ranges::any_of(source_.ancestors_of(part.input.name), is_named);
   }
 
   bool names_table() const {

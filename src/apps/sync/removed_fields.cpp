@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "apps/flows/mirrors/step_names.hpp"
 #include "apps/sync/table_choices.hpp"
 #include "expressions/lexer.hpp"
 #include "tables/similar_name.hpp"
@@ -34,16 +35,16 @@ tables::Names removed_fields(const tables::Names& steps) {
 
 std::set<std::string> find_optional_fields(const SourceParts& source, const tables::Names& steps) {
   std::set<std::string> optional;
-  const auto paths = removed_paths(steps);
-  if (paths.empty() || !source.selection || source.parts.back().input.child) return optional;
+  auto names = StepNames::of(steps, RowPlace::root).required;
+  for (const auto& path : removed_paths(steps)) names.push_back(path.segments.front().name);
+  if (names.empty() || !source.selection || source.parts.back().input.child) return optional;
   // An unreadable table fails on its own later.
   auto fields = fields_of_tables(source.parts).names;
   for (const auto& table : source.catalog)
     for (const auto& column : table.columns) fields.insert(column.name);
-  const auto is_found = [&fields](auto& path) { return fields.contains(path.segments.front().name); };
-  if (!std::ranges::all_of(paths, is_found)) fields.merge(fields_of_tables(source.skipped).names);
-  for (const auto& path : paths) {
-    const auto& name = path.segments.front().name;
+  const auto is_found = [&fields](auto& name) { return fields.contains(name); };
+  if (!std::ranges::all_of(names, is_found)) fields.merge(fields_of_tables(source.skipped).names);
+  for (const auto& name : names) {
     const auto* only_spelling = tables::find_similar_name(fields, name, std::identity());
     if (only_spelling && *only_spelling == name) optional.insert(name);
   }

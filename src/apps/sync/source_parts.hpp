@@ -13,6 +13,7 @@
 #include "rows/schema.hpp"
 #include "services/broker/custom_action_options.hpp"
 #include "tables/database.hpp"
+#include "tables/masks/inheritance.hpp"
 #include "tables/selection.hpp"
 
 namespace flexi::apps {
@@ -37,7 +38,11 @@ struct SourceParts {
   std::shared_ptr<tables::Database> database{};
   /// The tables of the job that flags leave out of this run. A setting may be only for them.
   std::vector<SourcePart> skipped{};
+  tables::Ancestors ancestors{};  ///< only if the job has masks or excludes columns
 
+  tables::Names ancestors_of(const std::string& table) const {
+    return ancestors.contains(table) ? ancestors.at(table) : tables::Names();
+  }
   bool is_one_table() const { return parts.size() == 1 && skipped.empty(); }
 };
 

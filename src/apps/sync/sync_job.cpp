@@ -8,10 +8,12 @@
 
 #include "apps/flows/addresses/plain_paths.hpp"
 #include "apps/flows/addresses/table_addresses.hpp"
+#include "apps/flows/mirrors/step_names.hpp"
 #include "apps/flows/sql_tables.hpp"
 #include "apps/sync/child_tables.hpp"
 #include "apps/sync/early_connection.hpp"
 #include "apps/sync/excluded_columns.hpp"
+#include "apps/sync/new_tables.hpp"
 #include "apps/sync/part_scans.hpp"
 #include "apps/sync/removed_fields.hpp"
 #include "apps/sync/row_estimates.hpp"
@@ -159,6 +161,14 @@ std::vector<std::int64_t> estimates_for(const CustomActionOptions& action, const
   return estimate_rows(source, states ? states.value() : States());
 }
 
+/// @param optional columns that only some of the tables have
+void note_hiding_steps(engine::SyncInput& input, const std::set<std::string>& optional) {
+  auto names = StepNames::of(input.steps, RowPlace::root);
+  std::erase_if(names.required, [&optional](const std::string& name) { return optional.contains(name); });
+  input.required_columns = std::move(names.required);
+  input.decisions.edits = std::move(names.edits);
+}
+
 Result<engine::SyncOptions> options_of_job(const services::broker::JobOptions& job) {
   if (job.deletes && job.keep) return core::invalid_argument("--deletes and --keep exclude each other: remove one");
   FLEXI_TRY(auto partition, tables::Partition::parse(job.partition));
@@ -194,6 +204,9 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
     if (name.empty()) name = "rows";
   }
   FLEXI_TRY(writes_tables ? leave_out_own_schema(source, to) : core::ok());
+  if (source.database && !(action.masks.empty() && action.job.exclude_columns.empty())) {
+    FLEXI_TRY(source.ancestors, tables::read_ancestors(*source.database));
+  }
   FLEXI_TRY(exclude_columns(source, action.job.exclude_columns, table));
   FLEXI_TRY(apply_table_choices(source, action, table));
   FLEXI_TRY(children.link(source, action.job.keep));
@@ -211,6 +224,7 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
   for (auto& part : source.parts) {
     if (!part.input.child) add_steps(part.input, action.steps);
     part.input.removed_fields = removed_fields(part.input.steps);
+    note_hiding_steps(part.input, plan.optional_fields);
     FLEXI_TRY(part.input.settings, settings_of(part, to, casts[job.inputs.size()], options.stamp_field));
     FLEXI_TRY(part.input.rules, rules_of(part));
     if (!table.empty() && !source.selection) part.input.name = table;
@@ -222,6 +236,7 @@ Result<SyncPlan> plan_sync(CustomActionOptions action, bool estimates_rows) {
     if (part.input.child && !part.input.steps.empty()) job.inputs.front().rules += part.input.rules;
     job.inputs.push_back(std::move(part.input));
   }
+  FLEXI_TRY(guard_additions(job, source, action, /*lists_states=*/writes_tables));
   if (source.selection) {
     // The source's selection does not know which of the job's queries are excluded.
     const tables::Selection remaining("*", tables::comma_separated(action.job.exclude));

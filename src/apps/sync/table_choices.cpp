@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/sync/table_choices.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
 #include "apps/flows/mirrors/binary_comparisons.hpp"
 #include "apps/flows/mirrors/mask_coverage.hpp"
+#include "apps/flows/mirrors/mask_rules.hpp"
 #include "apps/flows/mirrors/table_rules.hpp"
 #include "apps/flows/read_source.hpp"
 #include "drivers/endpoint/suggestion.hpp"
+#include "engine/field_edits.hpp"
 #include "engine/input_columns.hpp"
 #include "expressions/lexer.hpp"
 #include "runtime/config/typed_values.hpp"
+#include "tables/masks/column_patterns.hpp"
 #include "tables/similar_name.hpp"
 #include "tables/structure/mirror_options.hpp"
 
@@ -68,6 +73,28 @@ bool may_gain_column(const SourcePart& part, const std::string& name,
   return action.job.partition.starts_with(name + "=") || std::ranges::any_of(action.steps, makes_it);
 }
 
+/// Gives the known columns their masks by name. A mask that only accepts its column is left out, unless it overrides
+/// another, so that the column keeps its type, and later runs need not repeat that mask.
+/// @param shared those of all tables, and of its ancestors
+Masks masks_of_part(const SourcePart& part, const Masks& all, const Masks& shared) {
+  const bool has_columns = !part.schema.columns.empty();
+  auto masks = all;
+  masks.merge(masks_of_columns(all,
+                               has_columns ? names_of_columns(part.schema) : part.input.key.value_or(tables::Names())));
+  std::erase_if(masks, [&](const auto& mask) {
+    const auto& [name, expression] = mask;
+    if (has_columns && tables::is_column_pattern(name) && !part.schema.find(name)) return true;
+    const auto is_overridden = [&](const auto& other) {
+      const bool applies =
+          engine::is_same_field(other.first, name) || (!has_columns && tables::pattern_matches(other.first, name));
+      return applies && !keeps_value(other.first, other.second, RowPlace::root);
+    };
+    return keeps_value(name, expression, RowPlace::root) && std::ranges::none_of(all, is_overridden) &&
+           std::ranges::none_of(shared, is_overridden);
+  });
+  return masks;
+}
+
 class TableChoices {
  public:
   TableChoices(SourceParts& source, const services::broker::JobOptions& job, const std::string& alias)
@@ -119,12 +146,18 @@ class TableChoices {
       for (const auto& name : {input.name, alias_})
         if (by_table.contains(name)) own.add(by_table.at(name));
       FLEXI_TRY(check_columns(part, "a filter", fields_in(own.conditions)));
-      if (source_.is_one_table()) own.add(common);
+      RowRules shared;
+      for (const auto& ancestor : source_.ancestors_of(input.name))
+        if (by_table.contains(ancestor)) shared.add({.masks = by_table.at(ancestor).masks});
+      shared.add(common);
+      if (source_.is_one_table()) own.add(shared);
       const auto is_excluded = [&input](auto& mask) { return tables::has_name(input.excluded, mask.first); };
-      std::erase_if(own.masks, is_excluded);
-      for (const auto& mask : own.masks) input.required_masks.push_back(mask.first);
+      for (const auto& mask : own.masks)
+        if (!is_excluded(mask) && !tables::is_column_pattern(mask.first)) input.required_masks.push_back(mask.first);
       FLEXI_TRY(check_columns(part, "a mask", input.required_masks));
-      own.add(common);
+      own.add(shared);
+      input.decisions = decisions_of(own.masks, {}, RowPlace::root);
+      own.masks = masks_of_part(part, own.masks, shared.masks);
       std::erase_if(own.masks, is_excluded);
       for (const auto& mask : own.masks) input.masks.push_back(mask.first);
       // A table without a masked column needs no step.
@@ -137,7 +170,7 @@ class TableChoices {
       }
     }
     if (!masks.empty()) find_masked_originals(by_table);
-    return core::ok();
+    return check_masks_of_heirs(by_table);
   }
 
   Result<void> apply_steps(const std::map<std::string, services::broker::JobTableOptions>& sections) {
@@ -203,10 +236,12 @@ class TableChoices {
   }
 
   /// A misspelt one would mask nothing. The engine checks those of a single table.
-  Result<void> check_common_masks(const RowRules& common) const {
+  Result<void> check_common_masks(RowRules common) const {
     if (common.masks.empty() || source_.is_one_table()) return core::ok();
     if (source_.parts.back().input.child)
       return core::invalid_argument("with child tables, each mask must name its table, as in comments.email=NULL");
+    std::erase_if(common.masks, [](auto& mask) { return tables::is_column_pattern(mask.first); });
+    if (common.masks.empty()) return core::ok();
     auto fields = fields_of_tables(source_.parts);
     if (fields.failure) return *fields.failure;
     const auto is_found = [&fields](auto& mask) { return fields.names.contains(mask.first); };
@@ -215,6 +250,28 @@ class TableChoices {
       if (!fields.names.contains(column))
         return core::invalid_argument("a mask names the column \"" + column + "\", which no table has" +
                                       drivers::suggestion(column, fields.names));
+    return core::ok();
+  }
+
+  /// The rows of a table that is not synced are among those of its nearest ancestor that is.
+  Result<void> check_masks_of_heirs(const std::map<std::string, RowRules>& by_table) const {
+    const auto find_part = [this](const std::string& name) {
+      return std::ranges::find(source_.parts, name, [](const SourcePart& part) { return part.input.name; });
+    };
+    for (const auto& [table, rules] : by_table) {
+      auto holder = find_part(table);
+      if (holder != source_.parts.end()) continue;
+      for (const auto& ancestor : source_.ancestors_of(table))
+        if (holder == source_.parts.end()) holder = find_part(ancestor);
+      if (holder == source_.parts.end()) continue;
+      const auto hidden = decisions_of(rules.masks, {}, RowPlace::root);
+      const auto& input = holder->input;
+      for (const auto& column : names_of_columns(holder->schema))
+        if (hidden.hides(column) && !input.decisions.covers(column) && !tables::has_name(input.excluded, column))
+          return core::invalid_argument(fmt::format("{0} has the rows of {1}, but not the mask of {1}.{2}: sync {1} "
+                                                    "too, or mask {0}.{2}",
+                                                    input.name, table, column));
+    }
     return core::ok();
   }
 
@@ -227,6 +284,8 @@ class TableChoices {
     TablesByName all;
     for (auto table : source_.catalog) {
       table.table = tables::display_name(table.schema, table.table);
+      for (const auto& name : source_.ancestors_of(table.table))
+        table.objects.push_back({.kind = kAncestorKind, .name = name, .definition = {}});
       if (table.document.empty()) all[table.table] = table;
     }
     for (auto& part : source_.parts)
