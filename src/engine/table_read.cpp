@@ -75,9 +75,11 @@ Result<TableRun> TableRead::prepare(std::shared_ptr<tables::TableScan> scan) {
     FLEXI_TRY(schema_, source_->describe());
   }
   spool_.set_key(schema_.key);
+  const auto source_columns = schema_;
   FLEXI_TRY(exclude_columns());
   FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_masks());
   FLEXI_TRY(job_.options.is_forced ? core::ok() : check_earlier_exclusions());
+  FLEXI_TRY(mask_watch_.begin(source_columns, survey_, observer_.diagnostics->is_silenced("not-masked"_code)));
   began_at_ = present_time_text();
   TableRun wanted{
       .rows = &spool_,
@@ -133,6 +135,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
                       .on_progress = [&](std::int64_t count) { observer.progress(input_.name, count, false); },
                       .on_notice = observer.notice,
                       .on_filtered = std::bind_front(&TableRead::note_filtered, this),
+                      .on_output = std::bind_front(&MaskWatch::observe_output, &mask_watch_),
                       .before_steps = exclusions(),
                       .after_steps = stamp(),
                       .condition = std::move(condition),
@@ -159,6 +162,7 @@ Result<void> TableRead::read(const SyncObserver& observer) {
   FLEXI_TRY(keep_guesses(intake));
   FLEXI_TRY(check_masks());
   FLEXI_TRY(check_exclusions(intake.removed_fields()));
+  FLEXI_TRY(mask_watch_.finish(result_.is_partial));
   FLEXI_TRY(find_filtered_rows());
   FLEXI_TRY(all_keys_ ? read_all_keys(observer) : core::ok());
   return finish_api();
@@ -172,7 +176,7 @@ Result<bool> TableRead::read_in_ranges(const SpoolIntake& whole, const std::opti
   RangeReads reads{*source_,      std::move(conditions),
                    whole.parts(), file_,
                    job_.jobs,     core::Diagnostics(observer_.diagnostics)};
-  if (cursor_ || source_keys_ || !input_.masks.empty()) reads.observer = this;
+  if (cursor_ || source_keys_ || !input_.decisions.masks.empty()) reads.observer = this;
   reads.is_selective = bound.has_value();
   FLEXI_TRY(result_.read, read_ranges(reads));
   return true;
@@ -348,10 +352,12 @@ void TableRead::observe_record(const core::Record& record, const core::Origin& o
   if (api_cursor_) api_cursor_->observe(renderer_.json(row));
   if (source_keys_) source_keys_->add(row);
   if (!input_.masks.empty()) observe_masks(row);
+  mask_watch_.observe_input(row);
 }
 
 void TableRead::observe_header(std::string_view file, const core::FileHeader& header) {
   files_.observe_header(file, header);
+  mask_watch_.observe_header(header);
   if (!schema_.columns.empty()) return;
   for (const auto& name : header) schema_.columns.push_back({.name = name});
 }

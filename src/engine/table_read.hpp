@@ -15,6 +15,7 @@
 #include "engine/field_edits.hpp"
 #include "engine/file_guesses.hpp"
 #include "engine/input_columns.hpp"
+#include "engine/mask_watch.hpp"
 #include "engine/row_keys.hpp"
 #include "engine/shared_sink.hpp"
 #include "engine/sync.hpp"
@@ -169,6 +170,7 @@ class TableRead final : private core::InputObserver {
   rows::RowParser parser_;
   rows::RowRenderer renderer_;
   std::set<std::string, std::less<>> masked_fields_;  ///< also those that differ from a mask's name in case
+  MaskWatch mask_watch_{input_};
 };
 
 }  // namespace flexi::engine

@@ -69,7 +69,8 @@ def test_no_slip_reveals_a_masked_value(tmp_path, shop, destination):
     assert 'the last run masked "email"' in refusal(*command)
     shop.sql("CREATE TABLE users_bak AS SELECT * FROM users")
     assert "users_bak has the columns of users" in refusal(*command, "--mask=users.email=sha256($.email)")
-    sync(*command, "--mask=*.email=fake_email()", FLEXI_MASK_KEY="an example key only")
+    assert "the new table users_bak" in refusal(*command, "--mask=*.email=NULL")
+    sync(*command, "--mask=*.email=fake_email()", "--include=*,users_bak", FLEXI_MASK_KEY="an example key only")
     shop.sql("ALTER TABLE users RENAME email TO mail")
     assert "has lost the masked field" in refusal(*command, "--mask=*.email=NULL")
 
@@ -303,15 +304,6 @@ def test_a_file_in_a_new_folder_must_share_a_key(tmp_path, out):
     assert rows(out) == [(2,), (3,)]
     out.sql("INSERT INTO t VALUES (9)")
     assert "it has rows that did not come from" in night("third", refusal, 2, 3)
-
-
-def test_a_masked_job_names_what_is_new(tmp_path, shop, out):
-    command = [tmp_path, shop.address(), out.address(), "--mask=users.email=1"]
-    assert "not-masked" not in str(sync(*command))
-    shop.sql("ALTER TABLE users ADD phone text")
-    shop.sql("CREATE TABLE calls (phone text)")
-    notes = str(sync(*command)["diagnostics"])
-    assert "users.phone is copied without a mask" in notes and "calls is copied without masks" in notes
 
 
 def test_a_folder_of_tables_is_read_back(tmp_path, shop, out):

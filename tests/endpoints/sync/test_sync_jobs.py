@@ -174,12 +174,12 @@ def test_remove_concerns_the_tables_that_have_the_column(tmp_path, shop, out):
     assert "--strict" in refusal(tmp_path, "*.jsonl", out.address(), "--step=remove $.card.numbr", "--strict")
 
 
-def test_remove_still_warns_of_a_column_that_would_stay(tmp_path, shop, out):
-    command = [tmp_path, shop.address(), out.address(), "--strict"]
-    assert "--strict" in refusal(*command, "--step=remove $.pasword")
+def test_remove_is_refused_if_a_column_would_stay(tmp_path, shop, out):
+    command = [tmp_path, shop.address(), out.address()]
+    assert 'hides the column "pasword"' in refusal(*command, "--step=remove $.pasword")
     assert columns(out, "users") == []
     shop.sql("ALTER TABLE orders ADD Password text")
-    assert "--strict" in refusal(*command, "--step=remove $.password")
+    assert "did you mean Password?" in refusal(*command, "--step=remove $.password")
     assert columns(out, "orders") == []
 
 

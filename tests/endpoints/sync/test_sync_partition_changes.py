@@ -2,7 +2,6 @@
 """What a table has learnt from one partition holds for the others, whichever is migrated first."""
 
 import datetime
-import re
 
 import pytest
 from change_support import logical_server  # noqa: F401, I001  first: it extends the import path
@@ -44,10 +43,6 @@ def command(request, tmp_path):
     return arguments
 
 
-def unmasked_columns(result):
-    return re.findall(r"the new column \w+\.(\w+) is copied without a mask", str(result["diagnostics"]))
-
-
 def test_a_new_partition_needs_the_masks_and_exclusions_of_the_others(command):
     row, exclusion = "1,ada@example.com,1234", "--exclude-column=pin"
     sync(*command("a", f"id,email,pin|{row}", MASK, exclusion))
@@ -57,14 +52,16 @@ def test_a_new_partition_needs_the_masks_and_exclusions_of_the_others(command):
     sync(*command("c", f"id,email,pin|{row}"))
 
 
-def test_a_note_names_the_column_that_is_new_to_a_partition(command):
+def test_a_column_that_is_new_to_a_partition_needs_a_mask(command):
     before, after = "id,email|1,a", "id,email,phone|1,a,555 1234"
     for tenant in "ab":
-        assert unmasked_columns(sync(*command(tenant, before, MASK))) == []
-    assert unmasked_columns(sync(*command("a", after, MASK, "--mask=phone='x'"))) == []
-    assert unmasked_columns(sync(*command("b", after, MASK))) == ["phone"]
-    assert unmasked_columns(sync(*command("b", after, MASK))) == []
-    assert unmasked_columns(sync(*command("c", "id,email,phone,street|1,a,b,c", MASK))) == ["street"]
+        sync(*command(tenant, before, MASK))
+    sync(*command("a", after, MASK, "--mask=phone='x'"))
+    sync(*command("b", before, MASK))
+    assert ".phone could hold text" in refusal(*command("b", after, MASK))
+    sync(*command("b", after, MASK, "--mask=phone=$.phone"))
+    sync(*command("b", after, MASK))
+    assert ".street could hold text" in refusal(*command("c", "id,email,phone,street|1,a,b,c", MASK))
 
 
 def test_a_run_that_has_forgotten_its_partition_is_not_told_to_drop_the_table(dwh):
