@@ -2,7 +2,6 @@
 """Steps in a server, with the embedded journal and with the shared one. The examples are read from the manual."""
 
 import contextlib
-import hashlib
 import json
 import pathlib
 import re
@@ -64,7 +63,7 @@ def running(kind, folder):
 
 def test_orders_by_country(start, tmp_path):
     order = '{"id":%d,"status":"%s","country":"%s","email":"ÉVA@example.com","lines":[{"sku":"a","price":19.90},{"sku":"b","price":5}]}'
-    email = hashlib.sha256("éva@example.com".encode()).hexdigest()
+    email = "éva@example.com"
     with running(Kafka, tmp_path / "kafka") as kafka:
         kafka.create("orders")
         kafka.put(

@@ -120,7 +120,8 @@ timeout = "2h"
 # Read only the rows that have changed. `--cursor none` also finds deleted ones.
 #cursor = ["updated_at"]
 #exclude = ["sessions"]
-#masks = ["users.email=sha256($.email)"]
+# fake_email() needs a secret in FLEXI_MASK_KEY.
+#masks = ["users.email=fake_email()"]
 # A server would run the job each night. It needs none if your scheduler runs it.
 #schedule = "15 2 * * *"
 

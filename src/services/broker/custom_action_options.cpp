@@ -160,7 +160,7 @@ void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("to", to, "Its destinations, instead of url. Each gets every message, and has its own retries and dead letters. An entry is an address or { name, url, … } (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("from", from, "Its sources, in addition to callers of the broker, e.g. nats://host:4222/orders. Entries are as in to (docs/guides/flows.md)", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("steps", steps, "What is done to each message before its destinations get it, e.g. [\"where $.total > 100\", \"remove $.card\"] (docs/guides/steps.md)", {.continues = continues_step});
-  v.field("masks", masks, "New values for columns of a mirror, e.g. [\"users.email=sha256($.email)\"] (docs/guides/masks.md)", {.continues = continues_expression});
+  v.field("masks", masks, "New values for columns of a mirror, e.g. [\"users.email=fake_email()\"] (docs/guides/masks.md)", {.continues = continues_expression});
   v.field("where", where, "The rows of a table that a mirror keeps, e.g. [\"orders:$.country = 'PT'\"] (docs/guides/masks.md)", {.continues = continues_expression});
   v.field("when", when, "SQL expression that selects the messages to deliver: $.total > 100. The others succeed, and count as filtered (docs/guides/flows.md)");
   v.field("shape", shape, "SQL expression whose value is delivered instead of the message: json_object('id', $.order.id)");
