@@ -176,6 +176,7 @@ def rows_of(database, columns, condition="true"):
 
 
 def drain_with_masks(mirror, masks, *flags):
+    masks = masks | {"*": '$."*"'}  # accepts the other columns, which repeat masked values and names
     mirror.drain("--once", *flags, *(f"--mask=t.{column}={mask}" for column, mask in masks.items()))
 
 

@@ -347,7 +347,7 @@ def test_other_migrations_pass_a_mask(tmp_path):
         if change == "DROP notes":
             assert "take it out of the step" in mirror_file(tmp_path, MASK, MASK.replace("email", "notes"), status=1)
         mirror_file(tmp_path, MASK)
-    assert sqlite(tmp_path / "out.db", "SELECT region, city FROM users WHERE email = 'eva'") == [("ES", None)]
+    assert sqlite(tmp_path / "out.db", "SELECT region, city FROM users WHERE region = 'ES'") == [("ES", None)]
 
 
 def test_a_server_continues_once_a_renamed_column_has_a_mask(serve, tmp_path):

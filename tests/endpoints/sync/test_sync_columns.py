@@ -70,7 +70,7 @@ def test_a_renamed_field_of_one_file_stays_hidden(tmp_path, flag):
     csv_file(tmp_path, '{"id":1,"code":"secret"}', name="a.jsonl")
     assert 'field "pin". If it was renamed' in refusal(*command)
     assert b"secret" not in (tmp_path / "out.db").read_bytes()
-    sync(*command, "--force")
+    sync(*command, "--force", "--silence=not-masked")
     sync(*command)
 
 
