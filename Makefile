@@ -44,10 +44,12 @@ build: deps $(BUILD)/build.ninja ## build the release
 quick: deps $(QUICK)/build.ninja ## build without optimisation: quicker to compile, but several times slower to run
 	@ninja -C $(QUICK) flexiconnect
 
+# With nothing configured, the server listens on loopback and sends no mail, so it is opened for development.
+configured = $(ARGS)$(wildcard flexiconnect.toml)$(filter FLEXI_% MAIL_HOST DSN DSN_FILE MONGO_URI% AMQP_URI%,$(.VARIABLES))
 run: duckdb-in-background quick ## build without optimisation and start everything in one process (flags: ARGS="--http-listen 127.0.0.1:0")
 	@[ $(QUICK) != build/quick ] || echo "This is a quick build. For a program at full speed: make build, then $(BUILD)/flexiconnect"
 	@[ -e build/lib/flexiconnect/libduckdb.so ] || echo "DuckDB's library has not been fetched yet (build/duckdb.log). For Parquet and DuckDB files: make duckdb"
-	@exec $(QUICK)/flexiconnect $(ARGS)
+	@exec $(QUICK)/flexiconnect $(if $(configured),$(ARGS),--production=false)
 
 run-services: deps-test quick ## start every service on PostgreSQL, MongoDB, RabbitMQ and a mail catcher, in temporary folders, until Ctrl-C
 	@exec tools/run-services $(QUICK)/flexiconnect $(ARGS)

@@ -32,7 +32,7 @@ class FlowServer(Server):
         listeners = {f"FLEXI_{transport}_LISTEN": "127.0.0.1:0" for transport in ("HTTP", "GRPC", "RPC")}
         super().__init__(
             [binary, "--config", self.settings],
-            environment(FLEXI_DATA_DIR=str(folder / "data"), **listeners),
+            environment(FLEXI_DATA_DIR=str(folder / "data"), FLEXI_PRODUCTION="false", **listeners),
             r"ready at http://(\S+)",
         )
         self.connection = http.client.HTTPConnection(self.url, timeout=TIMEOUT_SECONDS)

@@ -13,7 +13,7 @@ BODY = json.dumps({"name": "event", "data": "x" * 100})
 
 def logger(build, folder, url, database, **settings):
     """The logger alone, on a database of its own; ready once MongoDB has been reached."""
-    env = {**os.environ, "FLEXI_HTTP_LISTEN": "127.0.0.1:0", "FLEXI_GRPC_LISTEN": "", "FLEXI_RPC_LISTEN": "", "FLEXI_DATA_DIR": str(folder / "none"),
+    env = {**os.environ, "FLEXI_PRODUCTION": "false", "FLEXI_HTTP_LISTEN": "127.0.0.1:0", "FLEXI_GRPC_LISTEN": "", "FLEXI_RPC_LISTEN": "", "FLEXI_DATA_DIR": str(folder / "none"),
            "FLEXI_MONGO_URI": url, "FLEXI_MONGO_DATABASE": database, **settings}
     server = Server([build / "flexiconnect", "logger"], env, r"ready at (http://\S+)")
     for _ in range(200):

@@ -29,7 +29,7 @@ class Part:
         self.role = role
         self.folder = folder / (name or role)
         self.folder.mkdir(parents=True)
-        self.settings = {"FLEXI_HTTP_LISTEN": ANY_PORT, "FLEXI_DATA_DIR": self.folder / "data"} | settings
+        self.settings = {"FLEXI_HTTP_LISTEN": ANY_PORT, "FLEXI_DATA_DIR": self.folder / "data", "FLEXI_PRODUCTION": "false"} | settings
         if role in ("broker", "logger", "mail", "authentication"):
             self.settings |= {"FLEXI_GRPC_LISTEN": ANY_PORT, "FLEXI_RPC_LISTEN": ANY_PORT}
         if role in ("logger", "mail", "authentication"):

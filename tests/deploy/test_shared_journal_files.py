@@ -64,6 +64,7 @@ def test_the_example_flow_is_valid(role, tmp_path):
     output("deploy/make-secrets", tmp_path, "journal")
     settings = {
         "FLEXI_PROFILE": "container",
+        "FLEXI_PRODUCTION": "false",
         "FLEXI_CONFIG": str(SHARED / "flows.toml"),
         "FLEXI_JOURNAL_URL_FILE": str(tmp_path / "journal_url"),
     }

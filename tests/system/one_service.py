@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 from collections.abc import Iterator
 
-from program import BINARY, CHEAP_HASHES, clean_environment
+from program import BINARY, CHEAP_HASHES, DEVELOPMENT, clean_environment
 from waiting import eventually
 
 
@@ -22,6 +22,7 @@ def part(
         listen
         | {"FLEXI_DATA_DIR": folder / "data", "FLEXI_STORAGE": "embedded", "FLEXI_LOG_FORMAT": "json"}
         | CHEAP_HASHES
+        | DEVELOPMENT
         | settings
     )
     log = folder / "log.jsonl"

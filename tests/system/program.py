@@ -4,6 +4,7 @@
 import os
 import pathlib
 import queue
+import re
 import signal
 import subprocess
 import threading
@@ -25,6 +26,7 @@ CHEAP_HASHES = {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 4}
 # them in their folder.
 AUTHORITY_FILE = min(pathlib.Path("/etc/ssl/certs").glob("*.pem"), default=None)
 ONE_AUTHORITY = {"SSL_CERT_FILE": str(AUTHORITY_FILE)} if AUTHORITY_FILE else {}
+DEVELOPMENT: dict[str, object] = {"FLEXI_PRODUCTION": "false"}
 EXAMPLE_USER = {"email": "admin@example.com", "password": "verysecret"}
 
 
@@ -36,6 +38,13 @@ def clean_environment(settings):
         if name in os.environ
     }
     return keep | ONE_AUTHORITY | containers.for_commands() | {name: str(value) for name, value in settings.items()}
+
+
+def with_stated_production(settings: dict[str, object], folder: pathlib.Path) -> dict[str, object]:
+    """A test's server is open, unless its variables or its file name `production`. An empty variable leaves it unset."""
+    file = folder / str(settings.get("FLEXI_CONFIG") or "flexiconnect.toml")
+    is_in_file = file.is_file() and re.search(rb"^production *=", file.read_bytes(), re.MULTILINE)
+    return settings if is_in_file else DEVELOPMENT | settings
 
 
 def hashing(settings):
@@ -69,7 +78,7 @@ class Instance:
                 stderr=stderr,
                 stdin=subprocess.DEVNULL,
                 cwd=self.folder,
-                env=clean_environment(self.settings),
+                env=clean_environment(with_stated_production(self.settings, self.folder)),
                 preexec_fn=self.preexec_fn,
             )
         lines = queue.Queue()

@@ -24,6 +24,7 @@ def test_unreachable_servers_are_named_if_the_role_uses_them(tmp_path):
             "MONGO_URI": f"mongodb://me:hush@{address}",
             "AMQP_URI": f"amqp://me:hush@{address}",
             "MAIL_HOST": address,
+            "FLEXI_PRODUCTION": "false",
         }
         for role, wanted in (([], SETTINGS), (["--role", "broker"], ["amqp.url"])):
             done = run_cli("check-config", "--connect", *role, settings=settings, cwd=tmp_path)

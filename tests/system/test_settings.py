@@ -81,7 +81,7 @@ def test_the_settings_that_most_people_need(tmp_path):
 
 @pytest.mark.parametrize("endpoint", ["http://127.0.0.1:99999", "http://127.0.0.1:8083/logs"])
 def test_an_endpoint_is_wrong_in_the_same_words_before_and_at_the_start(tmp_path, endpoint):
-    settings = {"FLEXI_PEERS_LOGGER": endpoint}
+    settings = {"FLEXI_PEERS_LOGGER": endpoint, "FLEXI_PRODUCTION": "false"}
     checked = run_cli("check-config", "--role", "broker", settings=settings, cwd=tmp_path)
     started = run_cli("broker", settings=settings, cwd=tmp_path)
     assert checked.returncode == started.returncode == 1, (checked, started)

@@ -27,6 +27,14 @@ export function setToken(value) {
   }
 }
 
+// The address that the server prints has the token as its fragment, which no request carries. It must not stay in the history.
+const tokenInAddress = () => /^#token=([\w.~-]+)$/.exec(location.hash)?.[1];
+if (tokenInAddress()) {
+  setToken(tokenInAddress());
+  history.replaceState(null, "", location.pathname + location.search);
+}
+addEventListener("hashchange", () => tokenInAddress() && location.reload());
+
 /** Where a path of the broker is, e.g. "/logs?limit=5". */
 export const urlOf = (path) => new URL(`.${path}`, base);
 

@@ -42,7 +42,7 @@ std::vector<std::string> callers_of(const transports::http::Route& route, const 
   const auto* declared = policy.find(services::access::ruling_action(route.action));
   if (!declared) return {};
   auto rule = *declared;
-  rule.local = trusts_loopback && core::is_administrative(route.action);
+  if (core::is_administrative(route.action)) rule.local = trusts_loopback;
   return rule.words();
 }
 
@@ -61,7 +61,7 @@ int print_access(const Settings& settings, bool with_routes, bool as_json) {
     for (const auto& route : transports::http::all_routes())
       rows.push_back({.route = std::string(method_name(route.method)).append(" ").append(route.pattern),
                       .action = std::string(route.action),
-                      .callers = callers_of(route, policy, !settings.distrusts_loopback())});
+                      .callers = callers_of(route, policy, !settings.always_needs_admin_token())});
 
   boost::json::array objects;
   std::vector<std::vector<std::string>> table{{"ACTION", "ROUTE", "CALLERS"}};

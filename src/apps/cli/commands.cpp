@@ -7,6 +7,7 @@
 
 #include "apps/client/exchange.hpp"
 #include "apps/config/warning_codes.hpp"
+#include "apps/server/generated_token.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/net/tls.hpp"
@@ -101,8 +102,8 @@ void Commands::add_target(CLI::App& command, bool with_json) {
   command.get_option("--url")->envname("FLEXI_URL");
   command
       .add_option("--token-file", target.token_file,
-                  "File with an API key or the administrator's token (default: admin_token_file, for the server in the "
-                  "settings)")
+                  "File with an API key or the administrator's token (default: admin_token_file, or the token in the "
+                  "data folder, for the server in the settings)")
       ->envname("FLEXI_ADMIN_TOKEN_FILE");
   if (with_json) command.add_flag("--json", target.json, "Print data as JSON");
 }
@@ -139,9 +140,12 @@ const Target& Commands::reached() {
   if (here) target.url = settings.local_url();
   // The token goes only to the server that these settings describe.
   const bool needs_token = comparable_url(target.url) == comparable_url(settings.local_url()) &&
-                           (settings.distrusts_loopback() || !is_loopback_url(target.url));
+                           (settings.always_needs_admin_token() || !is_loopback_url(target.url));
   if (needs_token && target.token_file.empty() && ::access(settings.admin_token_file.c_str(), R_OK) == 0)
     target.token_file = settings.admin_token_file;
+  const auto announced = target.token_file.empty() ? GeneratedToken::url_in(settings.data_dir) : "";
+  if (!announced.empty() && comparable_url(announced) == comparable_url(target.url))
+    target.token_file = GeneratedToken::file_in(settings.data_dir);
   target.tls = tls_of(settings.tls, here);
   return target;
 }

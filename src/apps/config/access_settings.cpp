@@ -8,7 +8,7 @@
 
 namespace flexi::apps {
 
-using services::access::Policy, services::access::Rule;
+using services::access::Mode, services::access::Policy, services::access::Rule;
 
 namespace {
 
@@ -34,19 +34,28 @@ bool is_reachable(const Settings& settings) {
   return !settings.listens_on_loopback() || settings.distrusts_loopback() || !settings.http.trusted_proxies.empty();
 }
 
+Mode access_mode(const Settings& settings) {
+  if (settings.production) return Mode::production;
+  return settings.is_development() ? Mode::development : Mode::unset;
+}
+
+bool lacks_shared_token(const Settings& settings) {
+  return settings.role != Role::all_in_one && settings.role != Role::front_end && settings.admin_token_file.empty();
+}
+
 }  // namespace
 
 Policy policy_of(const Settings& settings, const services::broker::CustomActions& actions) {
-  Policy policy{.production = settings.production,
-                .refuses_example_password = settings.distrusts_loopback() && settings.example_user != "yes"};
+  Policy policy{.mode = access_mode(settings),
+                .refuses_example_password = settings.always_needs_admin_token() && settings.example_user != "yes"};
   for (const auto& name : added_actions()) policy.rules[name] = policy.default_rule();
   for (const auto& [name, callers] : built_in_callers(settings))
     policy.rules[name] = rule_or(callers, name == core::actions::kAuth ? Rule{.anyone = true} : policy.default_rule());
   for (const auto& [name, action] : actions) {
     auto rule = policy.default_rule();
     if (action.is_protected) rule = {.users = true, .keys = true};
-    else if (rule.anyone && action.is_protected_remotely())
-      rule = {.local = !settings.distrusts_loopback(), .users = true, .keys = true};
+    else if (!settings.production && action.is_protected_remotely())
+      rule = {.local = !settings.distrusts_loopback(), .users = settings.is_development(), .keys = true};
     policy.rules[name] = rule_or(action.callers, rule);
   }
   return policy;
@@ -77,7 +86,7 @@ std::string exposure_notice(const Settings& settings) {
   std::string text;
   for (const auto& name : open_to_other_machines(settings, settings.actions))
     text.append(text.empty() ? "open to other machines without a credential: " : ", ").append(name);
-  if (!text.empty() && !settings.production && is_reachable(settings))
+  if (!text.empty() && settings.is_development() && is_reachable(settings))
     text += " (to require keys, set production = true: docs/deployment/production.md)";
   return text;
 }
@@ -96,11 +105,17 @@ runtime::Problems access_problems(const Settings& settings, const std::map<std::
       problems.push_back({"actions." + name + ".callers",
                           R"(conflicts with protected, which means ["users", "keys"]: remove one of them)"});
   }
-  const bool is_separate = settings.role != Role::all_in_one && settings.role != Role::front_end;
-  if (is_separate && settings.admin_token_file.empty() && (settings.production || restricts_own_services(settings)))
+  if (lacks_shared_token(settings) &&
+      (settings.production || (settings.is_development() && restricts_own_services(settings))))
     problems.push_back({"admin_token_file", "is required with production or callers: separate services recognise each "
                                             "other by this token, so give all of them the same"});
   return problems;
+}
+
+runtime::Problems check_shared_token(const Settings& settings) {
+  if (!lacks_shared_token(settings) || access_mode(settings) != Mode::unset) return {};
+  return {{"admin_token_file", "is required: separate services recognise each other by this token, so give all of them "
+                               "the same; or set production = false, which opens them to anyone"}};
 }
 
 runtime::Problems access_warnings(const Settings& settings) {
@@ -110,15 +125,11 @@ runtime::Problems access_warnings(const Settings& settings) {
     warnings.push_back(
         {"example_user",
          "is yes, so other machines can log in as admin@example.com with the example password until you change it"});
-  if (!settings.production || !role.broker) return warnings;
-  if (settings.admin_token_file.empty())
-    warnings
-        .push_back({"admin_token_file",
-                    "is not set, so in production /metrics and commands such as `flexiconnect status` are refused"});
+  if (settings.is_development() || !role.broker) return warnings;
   for (const auto& [name, action] : settings.actions)
     if (action.protected_is_set && !action.is_protected && action.callers.empty())
       warnings.push_back({"actions." + name + ".protected",
-                          R"(is false, which opens nothing in production: remove it, or set callers = ["anyone"])"});
+                          R"(is false, which opens nothing unless production is false: remove it, or set callers = ["anyone"])"});
   return warnings;
 }
 

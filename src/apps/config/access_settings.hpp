@@ -26,6 +26,8 @@ std::string exposure_notice(const Settings& settings);
 
 /// @param origins the keys that were given
 runtime::Problems access_problems(const Settings& settings, const std::map<std::string, std::string>& origins);
+/// A separate service does not start without the token by which the others recognise it, unless `production` is false.
+runtime::Problems check_shared_token(const Settings& settings);
 runtime::Problems access_warnings(const Settings& settings);
 
 }  // namespace flexi::apps

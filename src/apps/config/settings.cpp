@@ -192,10 +192,11 @@ void Settings::describe(runtime::OptionVisitor& v) {
   v.field("data_dir", data_dir, "Folder for this process's data; each process needs its own", {.never_empty = true, .audience = runtime::kEveryday});
   v.field("storage", storage, "embedded stores data in the data folder if no database is configured for it; auto does that in a single process, and requires a database for a separate service",
           {.never_empty = true, .one_of = "auto, embedded", .audience = runtime::kEveryday});
-  v.field("production", production, "Require an API key or an administrator for everything but the page's files, probes, logins and hooks, also on loopback (docs/deployment/production.md)", {.audience = runtime::kEveryday});
-  v.field("admin_token_file", admin_token_file, "File with the administrator's token, which callers from other machines need for reading and administration", {.audience = runtime::kEveryday});
-  v.field("admin_token_always", admin_token_always, "Require the administrator's token on loopback too; set this behind a proxy on the same machine", {.audience = runtime::kEveryday});
-  v.field("example_user", example_user, "Create the user admin@example.com if there are no users; auto: only if the process listens on loopback only. With production or admin_token_always, other machines may use its password only with yes",
+  v.field("production", production, "true requires an API key or an administrator for everything but the page's files, probes, logins and hooks. If omitted, a direct caller on this machine needs no key, except to administer. false opens the actions to anyone, and administration to this machine (docs/deployment/production.md)",
+          {.audience = runtime::kEveryday, .unset = !production && !production_is_set});
+  v.field("admin_token_file", admin_token_file, "File with the administrator's token, for reading and administration. If omitted, a single process generates admin.token in its data folder, unless production is false", {.audience = runtime::kEveryday});
+  v.field("admin_token_always", admin_token_always, "Require the administrator's token on loopback even if production is false", {.audience = runtime::kEveryday});
+  v.field("example_user", example_user, "Create the user admin@example.com if there are no users; auto: only if the process listens on loopback only. Other machines may use its password only with yes, or if production is false and admin_token_always is not set",
           {.never_empty = true, .one_of = "auto, yes, no", .audience = runtime::kEveryday});
   v.field("threads", threads, "Threads that serve connections; 0: one per core", {.least = 0, .most = 64});
   v.field("log_level", log_level, "Lowest severity of the program's own log", {.never_empty = true, .one_of = "debug, info, warning, error", .audience = runtime::kEveryday});
@@ -304,6 +305,7 @@ runtime::Problems Settings::check_files() const {
   using runtime::net::Tls;
   runtime::Problems problems;
   check_file(problems, "admin_token_file", admin_token_file, "");
+  append(problems, check_shared_token(*this));
   check_tls(problems, Tls::End::server, {tls.certificate_file, tls.key_file, tls.client_ca_file}, {"tls.certificate_file", "tls.key_file", "tls.client_ca_file"});
   check_tls(problems, Tls::End::client, {.ca_file = tls.ca_file}, {.ca = "tls.ca_file"});
   if (!grpc.listen.empty()) check_tls(problems, Tls::End::server, {grpc.certificate_file, grpc.key_file}, {"grpc.certificate_file", "grpc.key_file"});
@@ -468,6 +470,7 @@ LoadedSettings load_settings(Role role, const std::string& config_file, std::vec
   for (auto& problem : problems)
     if (problem.path.ends_with(".production") || problem.path.ends_with(".admin_token_file")) problem.message += "; move it above the file's first [table]";
   append(loaded.problems, problems);
+  loaded.settings.production_is_set = origins.contains("production");
   read_as_meant(loaded.settings, Settings::of(role, profile));
   append_problems(loaded.problems, "actions", resolve_jobs(loaded.settings.actions, loaded.settings.flows_use_rabbitmq() ? Buffer::rabbitmq : Buffer::journal));
   for (auto& [name, action] : loaded.settings.actions) {

@@ -66,6 +66,7 @@ struct Settings : NetworkTransports, Databases {
   std::string data_dir = "./flexiconnect-data";
   std::string storage = "auto";
   bool production = false;
+  bool production_is_set = false;  ///< not a setting: `production` was given, whether true or false
   std::string admin_token_file{};
   bool admin_token_always = false;
   std::string example_user = "auto";
@@ -110,6 +111,10 @@ struct Settings : NetworkTransports, Databases {
   runtime::LogLevel level() const;
   runtime::LogFormat format() const;
   bool listens_on_loopback() const;
+  /// `production = false` was written, which opens the server.
+  bool is_development() const { return production_is_set && !production; }
+  /// Administration needs a credential on this machine too.
+  bool always_needs_admin_token() const { return !is_development() || admin_token_always; }
   /// Callers on this machine need the same credentials as others.
   bool distrusts_loopback() const { return production || admin_token_always; }
   /// What this process keeps in databases of other servers, whose settings name them, and not in its data folder.

@@ -201,7 +201,7 @@ core::Handler* Actions::service_of(std::string_view action) const {
 std::string Actions::access_json() const {
   const auto& set = now();
   runtime::JsonWriter json;
-  json.begin_object().field("production", set.policy.production).key("open").begin_array();
+  json.begin_object().field("production", settings_->production).key("open").begin_array();
   for (const auto& name : set.open) json.value(name);
   json.end_array().key("actions").begin_array();
   for (const auto& [name, rule] : set.policy.rules) {

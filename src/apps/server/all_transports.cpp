@@ -51,7 +51,7 @@ AllTransports::AllTransports(const Settings& settings, Process& process, std::st
     : settings_(settings), process_(process), own_{std::move(admin_token), make_process_key()}, hooks_(std::make_shared<http::Hooks>(settings.data_dir + "/refused")) {}
 
 drivers::wire::Process AllTransports::view_of(const Secrets& secrets) const {
-  return {process_.metrics, process_.readiness, process_.log, process_.shards, secrets.admin_token, secrets.listed ? &process_.peers : nullptr, secrets.process_key, settings_.distrusts_loopback()};
+  return {process_.metrics, process_.readiness, process_.log, process_.shards, secrets.admin_token, secrets.listed ? &process_.peers : nullptr, secrets.process_key, settings_.always_needs_admin_token()};
 }
 
 Result<std::unique_ptr<core::Client>> AllTransports::connect(const std::string& endpoint) { return connect(endpoint, {own_.admin_token, {}}); }

@@ -46,6 +46,7 @@ Difference difference_of(const Settings& before, const Settings& now) {
       found.changed.insert(name);
   for (auto& [name, action] : before.actions)
     if (!now.actions.contains(name)) found.removed.insert(name);
+  if (before.production_is_set != now.production_is_set) found.needs_restart.insert("production");
   const auto old = values_of(before);
   for (auto& [key, value] : values_of(now)) {
     const auto known = old.find(key);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/server/serve.hpp"
 
+#include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -24,6 +25,7 @@
 #include "apps/server/counted_logins.hpp"
 #include "apps/server/deferred_mails.hpp"
 #include "apps/server/example_user.hpp"
+#include "apps/server/generated_token.hpp"
 #include "apps/server/messages.hpp"
 #include "apps/server/queueing.hpp"
 #include "apps/server/reload.hpp"
@@ -345,13 +347,21 @@ class Running {
   std::vector<Listening> listeners_;
 };
 
+/// Tells commands where the token is valid.
+/// @return a line that tells the owner how to sign in. In production it omits the token, because the output is logged.
+std::string announce_token(const Settings& settings, const GeneratedToken& generated, const std::string& endpoint, const std::string& token, runtime::LogSink& log) {
+  const auto url = generated.announce(endpoint);
+  if (!url) log.warning(url.error().message, {});
+  if (!url || settings.production) return fmt::format("The administrator's token is in {}\n", GeneratedToken::file_in(settings.data_dir));
+  return fmt::format("To administer it, open {}/#token={}\n", url.value(), token);
+}
+
 Result<void> run(const Settings& settings, ReloadService::Load load, RunJob run_job) {
   const RoleTraits& role = traits_of(settings.role);
   std::string admin_token;
   if (!settings.admin_token_file.empty()) {
     FLEXI_TRY(admin_token, cli::read_token_file(settings.admin_token_file));
   }
-  const bool no_token = admin_token.empty();
   raise_open_files_limit();
   std::optional<DataDirectory> directory;
   if (settings.embeds()) {
@@ -359,6 +369,12 @@ Result<void> run(const Settings& settings, ReloadService::Load load, RunJob run_
     directory.emplace(std::move(opened));
     directory->set_external_users(!(role.keeps & ~settings.elsewhere() & stores::kUsers));
   }
+  std::optional<GeneratedToken> generated;
+  if (directory) generated.emplace(settings.data_dir);
+  if (GeneratedToken::is_needed(settings)) {
+    FLEXI_TRY(admin_token, generated->read());
+  }
+  const bool no_token = admin_token.empty();
   const unsigned cores = std::clamp(std::thread::hardware_concurrency(), 1u, 64u);
   Process process(settings, settings.threads > 0 ? static_cast<unsigned>(settings.threads) : cores);
   process.run_job = std::move(run_job);
@@ -372,19 +388,20 @@ Result<void> run(const Settings& settings, ReloadService::Load load, RunJob run_
   const auto when = settings.elsewhere() & stores::kUsers ? ExampleUser::When::once_it_can : ExampleUser::When::now;
   if (storage.users && settings.wants_example_user()) process.shards.run(example_user.add(*storage.users, when));
 
-  Running running(settings, role, storage, process, std::move(admin_token), std::move(load));
+  Running running(settings, role, storage, process, admin_token, std::move(load));
   auto started = running.start();
   if (started) {
     const auto endpoint = running.listeners().front().server->endpoint();
     std::string more;
     for (auto& listener : running.listeners())
       if (listener.via != core::Via::http) more.append(more.empty() ? "" : " ").append(listener.server->endpoint());
+    const auto invitation = GeneratedToken::is_needed(settings) ? announce_token(settings, *generated, endpoint, admin_token, process.log) : "";
     process.log.info("ready", {{"url", endpoint}, {"also", more}, {"data_dir", directory ? settings.data_dir : ""}});
     if (no_token && !settings.listens_on_loopback())
       process.log.warning("reading and administration are refused to other machines", {{"because", "FLEXI_ADMIN_TOKEN_FILE is not set"}});
     if (const auto notice = exposure_notice(settings); !notice.empty())
       process.log.write(settings.production ? runtime::LogLevel::info : runtime::LogLevel::warning, notice, {});
-    std::cout << "FlexiConnect" << (role.command.empty() ? "" : "'s ") << role.command << " is ready at " << endpoint << std::endl;
+    std::cout << "FlexiConnect" << (role.command.empty() ? "" : "'s ") << role.command << " is ready at " << endpoint << "\n" << invitation << std::flush;
     tell_service_manager(process, "READY=1\nSTATUS=Serving " + endpoint);
     process.shards.run(wait_for_end(signals, hang_ups, running.settings(), process.log));
     tell_service_manager(process, "STOPPING=1\nSTATUS=Finishing requests in progress");

@@ -9,6 +9,7 @@
 #include "core/raw_mail.hpp"
 #include "drivers/smtp/server.hpp"
 #include "drivers/wire/admission.hpp"
+#include "runtime/net/address.hpp"
 #include "services/mail/address.hpp"
 #include "transports/http/client_address.hpp"
 
@@ -79,6 +80,7 @@ class SmtpPort final : public core::Server, public drivers::smtp::Submitter {
                           .payload = core::raw_mail(std::move(mail.from), to, std::move(mail.message), relay),
                           .ack = waits_for_service ? core::Ack::stored : core::Ack::accepted};
     context.bearer = api_key_of(client);
+    context.from_this_machine = runtime::net::is_loopback(client.address);
     context.trace = core::TraceContext::begin();
     const auto reply = co_await parts_.broker.handle(std::move(request), context);
     if (reply) co_return core::ok();
@@ -103,9 +105,10 @@ class SmtpPort final : public core::Server, public drivers::smtp::Submitter {
   }
 
   core::Result<void> check_anonymous(const drivers::smtp::Client& client) const {
-    if (rule().anyone && (delivery_ != Delivery::relay || may_relay(client))) return core::ok();
+    const bool is_open = rule().admits_anonymous(runtime::net::is_loopback(client.address));
+    if (is_open && (delivery_ != Delivery::relay || may_relay(client))) return core::ok();
     if (client.password) return core::unauthenticated("the password must be an API key");
-    if (!rule().anyone) return core::unauthenticated("mail requires AUTH, with an API key as the password");
+    if (!is_open) return rule().with_remedy(core::unauthenticated("mail requires AUTH, with an API key as the password"));
     return core::unauthenticated(std::string(core::kRelayDenied));
   }
 

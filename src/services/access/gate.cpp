@@ -25,10 +25,6 @@ std::string_view action_of(const Request& request) {
   return request.action.empty() ? kHit : ruling_action(request.action);
 }
 
-bool admits_anonymous(const Rule& rule, const CallContext& context) {
-  return rule.anyone || (rule.local && context.from_this_machine);
-}
-
 bool is_for_users_only(const Rule& rule) {
   return (rule.users || !rule.roles.empty()) && !rule.keys && rule.named_keys.empty();
 }
@@ -80,7 +76,7 @@ Gate::Answer Gate::handle(Request request, CallContext context) {
   if (context.caller == kAdministrator.caller) return authorize(std::move(request), std::move(context), kAdministrator);
 
   const auto& rule = rule_of(request);
-  const bool is_open = admits_anonymous(rule, context);
+  const bool is_open = rule.admits_anonymous(context.from_this_machine);
   const bool is_key = bearer.starts_with(core::kKeyPrefix);
   if (!is_open && bearer.empty()) {
     auto error = rule.anonymous_error(action_of(request));
@@ -118,7 +114,7 @@ Gate::Answer Gate::verify(Request request, CallContext context, std::string bear
 }
 
 Gate::Answer Gate::authorize(Request&& request, CallContext&& context, const Identity& identity) {
-  if (const auto& rule = rule_of(request); !admits_anonymous(rule, context))
+  if (const auto& rule = rule_of(request); !rule.admits_anonymous(context.from_this_machine))
     if (const auto allowed = rule.check(action_of(request), identity); !allowed) {
       const bool lacks_role = !identity.is_key && !rule.roles.empty();
       return lacks_role ? refuse_quietly(allowed.error()) : refuse(request, allowed.error());

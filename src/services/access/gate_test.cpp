@@ -33,7 +33,7 @@ struct TokenGateTest : testing::Test {
   runtime::Shards shards{1};
   Scripted inner, accounts;
   runtime::Metrics metrics;
-  Policy policy{.rules = {{"resize", {.users = true, .keys = true}}}};
+  Policy policy{.mode = Mode::development, .rules = {{"resize", {.users = true, .keys = true}}}};
   Credentials::Clock::time_point now = Credentials::Clock::now();
   Credentials credentials{&accounts, [this] { return now; }};
   Refusals refusals{runtime::LogSink::none(), metrics};

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::string_view kNamedKey = "key:", kNamedRole = "role:";
 const Rule kOpen{.anyone = true};
+const Rule kLocalCallersAndKeys{.local = true, .keys = true, .awaits_choice = true};
 const Rule kKeysAndAdministrators{.keys = true};
 const Rule kAdministrators{};
 
@@ -86,9 +87,16 @@ core::Error Rule::anonymous_error(std::string_view action) const {
   // Clients match on it.
   if (takes_logins) return core::unauthenticated(name + " wants a login's token: Authorization: Bearer <token>");
   if (keys || !named_keys.empty())
-    return core::unauthenticated(name +
-                                 " requires an API key or an administrator's token: Authorization: Bearer <key>");
+    return with_remedy(
+        core::unauthenticated(name + " requires an API key or an administrator's token: Authorization: Bearer <key>"));
   return core::unauthenticated(name + " requires an administrator's token: Authorization: Bearer <token>");
+}
+
+core::Error Rule::with_remedy(core::Error error) const {
+  if (awaits_choice)
+    error.message += " (only a direct caller on the server's machine needs none; add a key with `flexiconnect keys add "
+                     "NAME --actions ACTION`, or open the server to anyone with production = false)";
+  return error;
 }
 
 std::string_view ruling_action(std::string_view action) {
@@ -100,7 +108,10 @@ std::string_view ruling_action(std::string_view action) {
   return is_like_login ? actions::kAuth : action;
 }
 
-const Rule& Policy::default_rule() const { return production ? kKeysAndAdministrators : kOpen; }
+const Rule& Policy::default_rule() const {
+  if (mode == Mode::development) return kOpen;
+  return mode == Mode::production ? kKeysAndAdministrators : kLocalCallersAndKeys;
+}
 
 const Rule* Policy::find(std::string_view action) const {
   if (const auto found = rules.find(action); found != rules.end()) return &found->second;

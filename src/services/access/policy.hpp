@@ -35,6 +35,7 @@ struct Rule {
   std::set<std::string> named_keys{};  ///< "key:shop", if it lists the action
   core::UserRoles roles{};             ///< users who have any of them
   bool administrators = true;
+  bool awaits_choice = false;  ///< it is closed to other machines only because `production` is not set
 
   /// Reads the setting `callers`.
   /// @return invalid_argument that names the valid entries
@@ -42,18 +43,28 @@ struct Rule {
   /// In the words of that setting, and "local".
   std::vector<std::string> words() const;
 
+  bool admits_anonymous(bool from_this_machine) const { return anyone || (local && from_this_machine); }
   /// @return permission_denied with the reason
   core::Result<void> check(std::string_view action, const Identity& identity) const;
   /// The error for a caller without a credential.
   core::Error anonymous_error(std::string_view action) const;
+  /// Adds to such an error what the owner can do, if the rule awaits a choice.
+  core::Error with_remedy(core::Error error) const;
 };
 
 /// The action whose rule applies: `auth` for those that log in, or that lead to a login without a credential.
 std::string_view ruling_action(std::string_view action);
 
+/// What the setting `production` says. It decides who may call an action without `callers`.
+enum class Mode {
+  development,  ///< false: anyone
+  unset,        ///< a direct caller on this machine, and otherwise as in production
+  production,   ///< true: keys and administrators
+};
+
 /// The rule of every action, whichever ingress it comes by.
 struct Policy {
-  bool production = false;
+  Mode mode = Mode::unset;
   bool refuses_example_password = false;             ///< from other machines
   std::map<std::string, Rule, std::less<>> rules{};  ///< of built-in and custom actions
 

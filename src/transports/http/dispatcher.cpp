@@ -41,6 +41,11 @@ Answer answer_hit(std::string_view body) {
   return answer;
 }
 
+/// Whether the access policy may refuse this caller of `POST /`.
+bool guards_hit(const Ingress& ingress, const AdminRules& rules, const Asker& asker) {
+  return ingress.production || (ingress.process.token_always && judge_call(rules, asker) == From::elsewhere);
+}
+
 /// Source: RFC 9110 section 5.3
 std::optional<std::string> joined_header(const Head& head, std::string_view name) {
   std::optional<std::string> joined;
@@ -106,7 +111,7 @@ std::string Dispatcher::methods_of(std::string_view path) const {
 
 Plan Dispatcher::plan(const Head& head, std::string_view body, const boost::asio::ip::address& peer) const {
   // Elsewhere a client may still send the password of MailHog itself, which is ignored.
-  if (const auto authorization = ingress_.production ? mailhog_authorization(head) : ""; !authorization.empty()) {
+  if (const auto authorization = ingress_.process.token_always ? mailhog_authorization(head) : ""; !authorization.empty()) {
     auto with_bearer = head;
     with_bearer.authorization = authorization;
     return this->plan(with_bearer, body, peer);
@@ -136,7 +141,7 @@ Plan Dispatcher::plan(const Head& head, std::string_view body, const boost::asio
       plan.answer = error_answer(understood.error(), status_of(understood.error().kind));
     }
     if (plan.answer) plan.answer->header("Cache-Control", "no-store");
-  } else if (plan.target == Target::hit && body.empty() && !ingress_.production) {
+  } else if (plan.target == Target::hit && body.empty() && !guards_hit(ingress_, codec_.rules(), asker)) {
     plan.answer = answer_hit(body);
   } else if (!takes_any_type(plan.target) && !is_json_type(head.content_type) && (plan.target == Target::action || !body.empty())) {
     plan.answer = refusal(415, "Content-Type must be application/json");
@@ -184,7 +189,7 @@ core::Result<void> Dispatcher::plan_call(Plan& plan, const Head& head, const Rou
   FLEXI_TRY(const auto text, body_text(body, head.content_type, head.content_encoding, max_body_bytes_, buffer));
   if (plan.target == Target::hit) {
     plan.answer = answer_hit(text);
-    if (!ingress_.production || plan.answer->status != 200) return core::ok();
+    if (!guards_hit(ingress_, codec_.rules(), asker) || plan.answer->status != 200) return core::ok();
     plan.answer.reset();  // the broker gives the same answer, after the access check
   }
   plan.handler = handler_of(plan.target);

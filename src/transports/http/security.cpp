@@ -29,6 +29,17 @@ std::string_view authority_of(std::string_view origin) {
   return parts.target.empty() ? parts.authority : std::string_view();
 }
 
+/// A page of another site that embeds or fetches without Origin; following a link is fine.
+bool is_embedded_by_another_site(const Asker& asker) {
+  return asker.origin.empty() && same_text(asker.fetch_site, "cross-site") && !same_text(asker.fetch_mode, "navigate");
+}
+
+bool is_direct(const Asker& asker) { return !asker.forwarded && runtime::net::is_loopback(asker.peer); }
+
+bool is_own_name(const AdminRules& rules, std::string_view host) {
+  return host.empty() || is_loopback_name(host) || same_text(host, rules.own_host);
+}
+
 }  // namespace
 
 bool is_web_origin(std::string_view origin) {
@@ -45,16 +56,21 @@ bool may_administer_from(const AdminRules& rules, std::string_view origin, std::
 core::Result<From> judge(const AdminRules& rules, const House& house, const Asker& asker) {
   if (!asker.origin.empty() && !may_administer_from(rules, asker.origin, asker.host))
     return core::permission_denied("administration is not open to the origin " + std::string(asker.origin));
-  // A page of another site that embeds or fetches without Origin; following a link is fine.
-  if (asker.origin.empty() && same_text(asker.fetch_site, "cross-site") && !same_text(asker.fetch_mode, "navigate"))
-    return core::permission_denied("administration is not open to other sites");
-  if (asker.forwarded || !runtime::net::is_loopback(asker.peer)) return From::elsewhere;
+  if (is_embedded_by_another_site(asker)) return core::permission_denied("administration is not open to other sites");
+  if (!is_direct(asker)) return From::elsewhere;
   const auto host = runtime::split_host_port(asker.host).host;
-  if (host.empty() || is_loopback_name(host) || same_text(host, rules.own_host)) return From::here;
+  if (is_own_name(rules, host)) return From::here;
   if (house.token_always || bearer_of(asker.authorization).data()) return From::elsewhere;  // the token decides
   const auto reason = "administration is not open under the name " + std::string(host.substr(0, 253)) + " (Host header): on this machine use localhost or 127.0.0.1, or ";
   if (house.admin_token.empty()) return core::permission_denied(reason + "set FLEXI_ADMIN_TOKEN_FILE on the server and give the token");
   return core::unauthenticated(reason + "give " + std::string(kNames.token));
+}
+
+From judge_call(const AdminRules& rules, const Asker& asker) {
+  if (!is_direct(asker) || !is_own_name(rules, runtime::split_host_port(asker.host).host)) return From::elsewhere;
+  if (is_embedded_by_another_site(asker)) return From::elsewhere;
+  if (asker.origin.empty() || may_administer_from(rules, asker.origin, asker.host)) return From::here;
+  return drivers::wire::is_loopback_origin(asker.origin) ? From::local_page : From::elsewhere;
 }
 
 std::string cors_headers(const AdminRules& rules, Target target, const Head& head) {

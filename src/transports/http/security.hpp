@@ -45,6 +45,9 @@ struct AdminRules {
 /// @return permission_denied, or unauthenticated where a token would help
 core::Result<From> judge(const AdminRules& rules, const House& house, const Asker& asker);
 
+/// From where is any other action called? A proxy, a rebound DNS name and the page of a foreign origin are elsewhere.
+From judge_call(const AdminRules& rules, const Asker& asker);
+
 /// Whether contract calls may answer this origin: any http or https one.
 bool is_web_origin(std::string_view origin);
 /// Whether administration may answer this origin.

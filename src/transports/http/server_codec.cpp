@@ -135,8 +135,8 @@ core::Result<void> ServerCodec::admit_call(Plan& plan, const Head& head, const A
   }
   if (core::is_administrative(request.action)) {
     FLEXI_TRY(claims.from, judge(rules_, house_, asker));
-  } else if (request.action == core::actions::kAuth || !core::find_action(request.action)) {
-    if (const auto from = judge(rules_, house_, asker)) claims.from = from.value();  // for the access policy
+  } else {
+    claims.from = judge_call(rules_, asker);
   }
   const bool log_grpc = plan.target == Target::log_grpc;
   if (own.id) claims.own_key = *own.id;
