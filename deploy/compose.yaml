@@ -114,7 +114,7 @@ services:
       FLEXI_PRODUCTION:
       MAIL_HOST: ${MAIL_HOST:-mailhog}
       MAIL_PORT: ${MAIL_PORT:-1025}
-      MAIL_ENCRYPTION: ${MAIL_ENCRYPTION:-none}
+      MAIL_ENCRYPTION: ${MAIL_ENCRYPTION:-}
       MAIL_DOMAIN: ${MAIL_DOMAIN:-localhost}
       FROM_NAME: ${FROM_NAME:-FlexiConnect}
       FROM_ADDRESS: ${FROM_ADDRESS:-flexiconnect@example.com}

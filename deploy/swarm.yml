@@ -195,7 +195,7 @@ services:
       DSN_FILE: /run/secrets/dsn
       MAIL_HOST: ${MAIL_HOST:-mailhog}
       MAIL_PORT: ${MAIL_PORT:-1025}
-      MAIL_ENCRYPTION: ${MAIL_ENCRYPTION:-none}
+      MAIL_ENCRYPTION: ${MAIL_ENCRYPTION:-}
       MAIL_USERNAME: ${MAIL_USERNAME:-}
       MAIL_DOMAIN: ${MAIL_DOMAIN:-example.com}
       FROM_NAME: ${FROM_NAME:-FlexiConnect}

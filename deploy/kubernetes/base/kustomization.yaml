@@ -22,7 +22,6 @@ configMapGenerator:
     literals:
       - MAIL_HOST=mailhog
       - MAIL_PORT=1025
-      - MAIL_ENCRYPTION=none
       - MAIL_DOMAIN=example.com
       - FROM_NAME=FlexiConnect
       - FROM_ADDRESS=flexiconnect@example.com

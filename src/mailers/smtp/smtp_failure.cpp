@@ -15,7 +15,7 @@ constexpr std::int64_t kTlsPort = 465;
 /// 8314 section 3
 std::string hint(CURLcode code, const Dialogue& dialogue, const SmtpOptions& options) {
   const std::string port = std::to_string(options.port);
-  const bool implicit_tls = options.encryption == "ssl";
+  const bool implicit_tls = options.effective_encryption() == "ssl";
   if (implicit_tls && code == CURLE_SSL_CONNECT_ERROR)
     return ": port " + port +
            " does not use implicit TLS; smtp.encryption (MAIL_ENCRYPTION) ssl is for port 465, tls (STARTTLS) for 587";

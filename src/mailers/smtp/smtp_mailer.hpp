@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/mailer.hpp"
 #include "runtime/config/options.hpp"
@@ -16,7 +17,7 @@ struct SmtpOptions {
   std::int64_t port = 1025;
   std::string username{};
   std::string password{};
-  std::string encryption = "none";
+  std::string encryption{};  ///< as written: use effective_encryption()
   std::string ca_file{};
   std::string helo_name{};
   std::chrono::milliseconds connect_timeout{5000};
@@ -27,6 +28,8 @@ struct SmtpOptions {
   std::int64_t queue_limit = 256;
 
   bool configured() const { return !host.empty(); }
+  /// "none", "ssl" or "tls". Unless `encryption` is written, a password leaves this machine only encrypted.
+  std::string_view effective_encryption() const;
   void describe(runtime::OptionVisitor& visitor);
   runtime::Problems validate() const;
 };

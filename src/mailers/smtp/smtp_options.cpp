@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <boost/asio/ip/address.hpp>
 #include <charconv>
 #include <optional>
 
@@ -36,7 +37,20 @@ bool has_control(const std::string& text) {
   return std::any_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; });
 }
 
+bool is_on_this_machine(const std::string& host) {
+  boost::system::error_code invalid;
+  const auto address = boost::asio::ip::make_address(host, invalid);
+  return invalid ? host == "localhost" : address.is_loopback();
+}
+
 }  // namespace
+
+std::string_view SmtpOptions::effective_encryption() const {
+  constexpr std::int64_t kImplicitTlsPort = 465;
+  if (!encryption.empty()) return encryption;
+  if (password.empty() || is_on_this_machine(host)) return "none";
+  return port == kImplicitTlsPort ? "ssl" : "tls";
+}
 
 void SmtpOptions::describe(runtime::OptionVisitor& v) {
   v.field("host", host, "SMTP server that mails are sent to, e.g. smtp.example.com or smtp.example.com:587; empty: none", {.also_env = "MAIL_HOST", .audience = runtime::kEveryday});
@@ -48,7 +62,7 @@ void SmtpOptions::describe(runtime::OptionVisitor& v) {
   if (own_port && port != *own_port) host = with_port;  // two ports: validate() says so
   v.field("username", username, "Login name; empty: no login", {.also_env = "MAIL_USERNAME", .audience = runtime::kEveryday});
   v.field("password", password, "Password of the login", {.secret = true, .also_env = "MAIL_PASSWORD", .audience = runtime::kEveryday});
-  v.field("encryption", encryption, "ssl is TLS from the start; tls is STARTTLS, and a server without it is refused", {.also_env = "MAIL_ENCRYPTION", .one_of = "none, ssl, tls", .audience = runtime::kEveryday});
+  v.field("encryption", encryption, "ssl is TLS from the start; tls is STARTTLS, and a server without it is refused. Empty: none, unless a password would leave this machine; then tls, or ssl for port 465", {.also_env = "MAIL_ENCRYPTION", .one_of = "none, ssl, tls", .audience = runtime::kEveryday});
   v.field("ca_file", ca_file, "PEM file with the authorities that may sign the server's certificate; empty: the system's");
   v.field("helo_name", helo_name, "Name in EHLO; empty: the machine's full name, or else its address", {.also_env = "MAIL_HELO"});
   v.field("connect_timeout", connect_timeout, "Time to connect, including the DNS lookup and TLS", {.least = 10ms});

@@ -119,7 +119,7 @@ struct SmtpSession::Impl {
   /// The greeting has a time of its own, as servers let strangers wait; but not where both sides wait for the other to begin.
   bool connects_too_long() const {
     if (dialogue->stage() != Dialogue::Stage::opening || dialogue->welcomed() || dialogue->silence() <= options.connect_timeout) return false;
-    const bool implicit_tls = options.encryption == "ssl";
+    const bool implicit_tls = options.effective_encryption() == "ssl";
     curl_off_t connected = 0;
     curl_easy_getinfo(handle, implicit_tls ? CURLINFO_APPCONNECT_TIME_T : CURLINFO_CONNECT_TIME_T, &connected);
     return connected == 0 || (!implicit_tls && options.port == 465);
@@ -129,7 +129,7 @@ struct SmtpSession::Impl {
   void prepare(milliseconds time) {
     if (url.empty()) {
       const bool ipv6 = options.host.find(':') != std::string::npos;
-      url = std::string(options.encryption == "ssl" ? "smtps://" : "smtp://") + (ipv6 ? "[" + options.host + "]" : options.host) + ":" +
+      url = std::string(options.effective_encryption() == "ssl" ? "smtps://" : "smtp://") + (ipv6 ? "[" + options.host + "]" : options.host) + ":" +
             std::to_string(options.port) + "/" + in_url(helo_name(options));
     }
     words[0] = '\0';
@@ -143,7 +143,7 @@ struct SmtpSession::Impl {
     curl_easy_setopt(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(time.count()));
     curl_easy_setopt(handle, CURLOPT_SERVER_RESPONSE_TIMEOUT, kLongestAnswer);
     curl_easy_setopt(handle, CURLOPT_SOCKOPTFUNCTION, &watch_peer);
-    curl_easy_setopt(handle, CURLOPT_USE_SSL, options.encryption == "tls" ? CURLUSESSL_ALL : CURLUSESSL_NONE);
+    curl_easy_setopt(handle, CURLOPT_USE_SSL, options.effective_encryption() == "tls" ? CURLUSESSL_ALL : CURLUSESSL_NONE);
     if (options.ca_file.empty()) trust_system_certificates(handle);
     else curl_easy_setopt(handle, CURLOPT_CAINFO, options.ca_file.c_str());
     if (!options.username.empty()) {
@@ -209,7 +209,7 @@ core::Result<core::Delivered> SmtpSession::send(const core::RenderedMail& mail) 
   for (;;) {
     const auto spent = std::chrono::duration_cast<milliseconds>(Dialogue::Clock::now() - begin);
     const bool unlimited = impl.options.timeout.count() == 0, on_kept = impl.kept;
-    Dialogue dialogue(&mail, impl.options.encryption == "tls" ? 2 : 1);
+    Dialogue dialogue(&mail, impl.options.effective_encryption() == "tls" ? 2 : 1);
     impl.prepare(unlimited ? milliseconds(0) : std::max(impl.options.timeout - spent, milliseconds(1)));
     // The server's greeting is asked again: it may have learnt it.
     if (dialogue.needs_utf8() && !impl.takes_utf8) curl_easy_setopt(impl.handle, CURLOPT_FRESH_CONNECT, 1L);
@@ -222,7 +222,7 @@ core::Result<core::Delivered> SmtpSession::send(const core::RenderedMail& mail) 
 }
 
 core::Result<void> SmtpSession::check(milliseconds time) {
-  Dialogue dialogue(nullptr, impl_->options.encryption == "tls" ? 2 : 1);
+  Dialogue dialogue(nullptr, impl_->options.effective_encryption() == "tls" ? 2 : 1);
   impl_->prepare(time);
   // Source: https://curl.se/libcurl/c/CURLOPT_CUSTOMREQUEST.html (SMTP: without a mail, the command instead of HELP)
   curl_easy_setopt(impl_->handle, CURLOPT_CUSTOMREQUEST, "NOOP");
