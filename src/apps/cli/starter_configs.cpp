@@ -46,7 +46,7 @@ constexpr const char* kProductionServices = R"toml(
 [logs]
 retention_age = "90d"  # without a limit, entries are kept until the disk is full
 
-# Until you name a server, mails are not sent, but stay in the built-in mailbox.
+# Mails are refused until you name a server, or set mail.delivery = "mailbox".
 #[smtp]
 #host       = "smtp.example.com"
 #port       = 587

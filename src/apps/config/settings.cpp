@@ -235,9 +235,9 @@ void Settings::diagnose(const core::Diagnostics& diagnostics) const {
   if (!smtp.password.empty() && smtp.encryption == "none" && !is_local)
     diagnostics.report("setting-access"_code, "smtp.encryption is none, so the password is sent unencrypted",
                        "Set MAIL_ENCRYPTION to tls (port 587) or ssl (465)");
-  if (production && traits_of(role).runs("mail") && mail.delivery == "auto" && !mails_go_by_smtp())
-    diagnostics.report("mail-not-sent"_code, "production is on without an SMTP server, so mails stay in the built-in mailbox and reach nobody",
-                       "set smtp.host (MAIL_HOST), or mail.delivery = \"mailbox\" if that is intended");
+  if (refuses_mail())
+    diagnostics.report("mail-not-sent"_code, "production is on without an SMTP server, so mails are refused",
+                       "set smtp.host (MAIL_HOST), or mail.delivery = \"mailbox\" to keep them in the built-in mailbox");
   diagnose_link_url(*this, diagnostics);
   diagnose_endpoints(actions, diagnostics);
   diagnose_expressions(actions, diagnostics);

@@ -140,6 +140,8 @@ struct Settings : NetworkTransports, Databases {
   bool flows_use_rabbitmq() const { return has_rabbitmq() && !has_shared_journal(); }
   /// Mails are sent, not caught.
   bool mails_go_by_smtp() const { return mail.delivery == "smtp" || (mail.delivery == "auto" && smtp.configured()); }
+  /// In production, the mailbox takes mails only if it was chosen.
+  bool refuses_mail() const { return production && traits_of(role).runs("mail") && mail.delivery == "auto" && !mails_go_by_smtp(); }
   /// The transports of the network that this process listens on.
   std::vector<core::Via> listening() const;
   /// What a transport's listener shows, and of whom it wants a certificate; it serves plain text where it has none itself. A transport's own

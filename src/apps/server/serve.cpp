@@ -28,6 +28,7 @@
 #include "apps/server/generated_token.hpp"
 #include "apps/server/messages.hpp"
 #include "apps/server/queueing.hpp"
+#include "apps/server/refusing_mailer.hpp"
 #include "apps/server/reload.hpp"
 #include "apps/server/replicas.hpp"
 #include "apps/server/services.hpp"
@@ -289,8 +290,12 @@ class Running {
       if (auto queue = queueing_.way()) ways.push_back(*queue);
       for (auto action : service.actions) all.push_back({std::string(action), ways, service.check});
     }
-    for (auto& action : all)
-      if (action.name == actions::kMail) action.max_payload_bytes = max_mail_payload_bytes(settings_);
+    for (auto& action : all) {
+      if (action.name != actions::kMail) continue;
+      action.max_payload_bytes = max_mail_payload_bytes(settings_);
+      // Before the queue accepts it.
+      if (settings_.refuses_mail()) action.check = [](const core::Payload&) -> Result<void> { return RefusingMailer::refusal(); };
+    }
     for (auto& action : own) all.push_back(std::move(action));
     return all;
   }

@@ -7,6 +7,7 @@
 #include "apps/server/account_links.hpp"
 #include "apps/server/counted_service.hpp"
 #include "apps/server/letter_rules.hpp"
+#include "apps/server/refusing_mailer.hpp"
 #include "core/account_actions.hpp"
 #include "drivers/http/client.hpp"
 #include "mailers/once/once_mailer.hpp"
@@ -80,6 +81,7 @@ mailers::once::OnceOptions once_options(const Settings& settings) {
 
 struct Mail {
   std::unique_ptr<core::Mailer> smtp;
+  RefusingMailer refusing;
   std::optional<mailers::once::OnceMailer> sender;  ///< where mails go by SMTP
   std::optional<services::mail::DeferredEntries> entries;
   std::unique_ptr<services::mail::MailService> service;
@@ -99,6 +101,7 @@ Result<void> make_mail(const ServiceParts& parts, RunningService& running) {
   if (storage.sent_mails) {
     ports.mailer = &made->sender.emplace(*made->smtp, *storage.sent_mails, once_options(settings), process.shards.executor(0), process.log, process.metrics);
   }
+  if (settings.refuses_mail()) ports.mailer = &made->refusing;
   if (entries) ports.deferred_logger = &made->entries.emplace(*entries, process.shards.executor(0), process.log);
   running.stop = [made](core::StopOptions options) { return made->stop(options); };
   FLEXI_TRY(made->service, services::mail::MailService::make(settings.mail, ports, process.log));
