@@ -3,6 +3,7 @@
 an outage."""
 
 import concurrent.futures
+import base64
 import contextlib
 import datetime
 import json
@@ -149,8 +150,15 @@ def test_which_answers_that_are_not_json_mean_done(start, service):
     for text in ('Créé "7"\n', "<p>Thanks</p>", "<header>7</header>", '<?xml version="1.0"?><ok/>', "{'id': 7}"):
         service.always = (201, text.encode(), {})
         assert envelope(ask(client, {}), 202)["data"] == text
-    service.always = (200, b"\x89PNG\r\n", {"Content-Type": "image/png"})
-    assert envelope(ask(client, {}), 202) == {"error": False, "message": "done"}
+    for body, content_type in (
+        (b"\x89PNG\r\n", "image/png"),
+        (b"%PDF-1.4\n%\xe2\xe3", "application/pdf;charset=UTF-8"),
+        (b"a\0b\0", "application/octet-stream"),
+        ("Créé".encode("latin-1"), "text/plain"),
+    ):
+        service.always = (200, body, {"Content-Type": content_type})
+        arrived = {"content_type": content_type, "base64": base64.b64encode(body).decode()}
+        assert envelope(ask(client, {}), 202) == {"error": False, "message": "done", "data": arrived}
     for body in (
         b"\xef\xbb\xbf\n<!DOCTYPE HTML>\n<title>Sign in</title>",
         b'<?xml version="1.0"?>\n<!-- proxy -->\n<HTML lang="fr">acc\xe8s</HTML>',

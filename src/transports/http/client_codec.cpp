@@ -14,6 +14,7 @@
 #include "drivers/wire/text_answer.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/url/percent_coding.hpp"
+#include "runtime/text/gzip.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/http/response.hpp"
 #include "transports/http/routes.hpp"
@@ -115,6 +116,27 @@ core::Error read_failure(const bhttp::response<bhttp::string_body>& message, con
 
 bool is_blank(std::string_view text) { return text.find_first_not_of(" \t\r\n") == text.npos; }
 
+core::Error undecodable_answer(const core::Error& cause) {
+  auto error = core::internal("the service's answer cannot be decoded", cause.message);
+  error.sent = core::Sent::maybe;
+  return error;
+}
+
+/// The body of a 2xx that is not JSON.
+/// @param text as body_text() has decoded it
+core::Result<core::Reply> read_other_answer(const bhttp::response<bhttp::string_body>& message, const core::Result<std::string_view>& text, std::size_t max_bytes) {
+  const auto type = text_of(message[bhttp::field::content_type]), encoding = text_of(message[bhttp::field::content_encoding]);
+  const bool is_packed = !encoding.empty() && encoding != "identity";
+  if (drivers::wire::is_binary_type(type, is_packed && text ? text.value() : std::string_view(message.body()))) {
+    if (!is_packed) return drivers::wire::binary_answer(message.body(), type);
+    const auto bytes = runtime::gunzip(message.body(), max_bytes);
+    if (!bytes) return undecodable_answer(bytes.error());
+    return drivers::wire::binary_answer(bytes.value(), type);
+  }
+  if (!text) return undecodable_answer(text.error());  // it may say "error":true
+  return drivers::wire::read_text_answer(text.value(), type);
+}
+
 }  // namespace
 
 core::Result<core::Reply> read_foreign_reply(const bhttp::response<bhttp::string_body>& message, std::size_t max_bytes, Peer peer) {
@@ -148,12 +170,7 @@ core::Result<core::Reply> read_foreign_reply(const bhttp::response<bhttp::string
   } else if (runtime::is_json(body)) {
     reply.data = body;
   } else if (!is_blank(body) && peer != Peer::webhook) {
-    if (!text) {  // it may say "error":true
-      auto error = core::internal("the service's answer cannot be decoded", text.error().message);
-      error.sent = core::Sent::maybe;
-      return error;
-    }
-    FLEXI_TRY(reply, drivers::wire::read_text_answer(body));
+    FLEXI_TRY(reply, read_other_answer(message, text, max_bytes));
   }
   if (reply.message.empty()) reply.message = "done";
   reply.duplicate = message["X-Flexi-Duplicate"] == "true";
