@@ -51,12 +51,14 @@ Policy policy_of(const Settings& settings, const services::broker::CustomActions
   for (const auto& name : added_actions()) policy.rules[name] = policy.default_rule();
   for (const auto& [name, callers] : built_in_callers(settings))
     policy.rules[name] = rule_or(callers, name == core::actions::kAuth ? Rule{.anyone = true} : policy.default_rule());
+  policy.rules["mail"].max_delayed_per_user = settings.broker.mail.max_delayed_per_user;
   for (const auto& [name, action] : actions) {
     auto rule = policy.default_rule();
     if (action.is_protected) rule = {.users = true, .keys = true};
     else if (!settings.production && action.is_protected_remotely())
       rule = {.local = !settings.distrusts_loopback(), .users = settings.is_development(), .keys = true};
     policy.rules[name] = rule_or(action.callers, rule);
+    policy.rules[name].max_delayed_per_user = action.max_delayed_per_user;
   }
   return policy;
 }
@@ -99,8 +101,17 @@ runtime::Problems access_problems(const Settings& settings, const std::map<std::
       problems.push_back({group + ".callers", R"(is empty: write ["nobody"], or remove it for the default)"});
   };
   for (const auto& [name, callers] : built_in_callers(settings)) check("broker." + name, callers);
+  const auto check_quota = [&](const std::string& group, std::int64_t quota) {
+    const auto describe = [&quota](runtime::OptionVisitor& v) { services::broker::describe_delay_quota(v, quota); };
+    runtime::append_problems(problems, group, runtime::check_described(describe));
+  };
+  check_quota("broker.mail", settings.broker.mail.max_delayed_per_user);
   for (const auto& [name, action] : settings.actions) {
     check("actions." + name, action.callers);
+    check_quota("actions." + name, action.max_delayed_per_user);
+    // The journal releases a flow's delayed messages without asking who sent them.
+    if (action.max_delayed_per_user > 0 && action.url.empty())
+      problems.push_back({"actions." + name + ".max_delayed_per_user", "requires url: users cannot delay a flow"});
     if (action.is_protected && !action.callers.empty())
       problems.push_back({"actions." + name + ".callers",
                           R"(conflicts with protected, which means ["users", "keys"]: remove one of them)"});

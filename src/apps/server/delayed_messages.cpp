@@ -5,11 +5,9 @@ namespace flexi::apps {
 
 using core::Result;
 
-Result<std::unique_ptr<DelayedMessages>> DelayedMessages::open(queues::embedded::EmbeddedQueue& delays,
-                                                               core::Handler& onwards) {
-  std::unique_ptr<DelayedMessages> made(new DelayedMessages(delays, onwards));
-  FLEXI_TRY(made->consumer_, delays.serve(made->release_));
-  return made;
+Result<void> DelayedMessages::start(core::Handler& due) {
+  FLEXI_TRY(consumer_, delays_.serve(due));
+  return core::ok();
 }
 
 core::awaitable<Result<core::Reply>> DelayedMessages::handle(core::Request request, core::CallContext context) {
@@ -26,6 +24,8 @@ core::awaitable<Result<std::optional<core::Receipt>>> DelayedMessages::find_rece
   co_return found;
 }
 
-core::awaitable<void> DelayedMessages::stop(core::StopOptions options) { co_await consumer_->stop(options); }
+core::awaitable<void> DelayedMessages::stop(core::StopOptions options) {
+  if (consumer_) co_await consumer_->stop(options);
+}
 
 }  // namespace flexi::apps

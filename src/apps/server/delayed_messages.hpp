@@ -15,8 +15,13 @@ class DelayedMessages final : public core::Handler, public core::ReceiptSource {
  public:
   /// @param delays  keeps them
   /// @param onwards takes all others, and these when their time has come
-  static core::Result<std::unique_ptr<DelayedMessages>> open(queues::embedded::EmbeddedQueue& delays,
-                                                             core::Handler& onwards);
+  DelayedMessages(queues::embedded::EmbeddedQueue& delays, core::Handler& onwards)
+      : delays_(delays), onwards_(onwards), release_(onwards) {}
+
+  /// Passes a message on whose time has come.
+  core::Handler& release() { return release_; }
+  /// @param due gets each such message, and calls release()
+  core::Result<void> start(core::Handler& due);
 
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
   /// Of those that still wait here.
@@ -37,8 +42,6 @@ class DelayedMessages final : public core::Handler, public core::ReceiptSource {
    private:
     core::Handler& onwards_;
   };
-  DelayedMessages(queues::embedded::EmbeddedQueue& delays, core::Handler& onwards)
-      : delays_(delays), onwards_(onwards), release_(onwards) {}
 
   queues::embedded::EmbeddedQueue& delays_;
   core::Handler& onwards_;

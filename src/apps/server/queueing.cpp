@@ -125,7 +125,7 @@ Result<void> Queueing::open(const Settings& settings, const RoleTraits& role, St
   auto spool = settings.spool;
   if (spool.directory.empty()) spool.directory = settings.data_dir + "/spool";
   spool_ = queues::spool::Spool::open({process.shards, process.log, process.metrics}, spool, *published_);
-  FLEXI_TRY(delayed_, DelayedMessages::open(*storage.delays, *spool_));
+  delayed_ = std::make_unique<DelayedMessages>(*storage.delays, *spool_);
   letters_ = &joined_.emplace(std::vector<std::reference_wrapper<core::DeadLetters>>{*published_letters_, *spool_, *storage.delays});
   return core::ok();
 }

@@ -45,6 +45,8 @@ class Queueing {
   std::vector<core::ReceiptSource*> receipts();
   queues::rabbitmq::AmqpTransport* rabbitmq() { return rabbitmq_.get(); }
   queues::spool::Spool* spool() const { return spool_.get(); }
+  /// Null: delayed messages wait in the embedded queue, or this process publishes nothing.
+  DelayedMessages* delayed() const { return delayed_.get(); }
   /// What this process has published to RabbitMQ; null: nothing, ever.
   services::broker::PublishedMessages* published() { return published_ ? &*published_ : nullptr; }
 

@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
+#include <limits>
 #include <thread>
 
 #include "apps/client/client_commands.hpp"
@@ -41,6 +42,7 @@
 #include "runtime/net/address.hpp"
 #include "runtime/net/listen.hpp"
 #include "runtime/service_manager.hpp"
+#include "services/access/due_check.hpp"
 #include "services/access/gate.hpp"
 #include "services/broker/key_scope.hpp"
 #include "services/broker/log_tails.hpp"
@@ -125,8 +127,9 @@ class Running {
     if (role_.broker) broker_ = services::broker::make_broker(broker_parts(), settings_.broker);
     own_services_.open(way_to(kLogger), way_to(core::actions::kMail), services_.logger());
     FLEXI_TRY(account_mail_.open(settings_, process_, broker_.get(), ways_.any_to(actions::kMail)));
-    FLEXI_TRY(consume());
     credentials_.emplace(accounts());
+    FLEXI_TRY(resume_delayed());
+    FLEXI_TRY(consume());
     const Served served{.broker = guarded(broker_.get(), broker_gate_), .services = guarded(services_door(), services_gate_), .page = role_.page,
                         .log_grpc = log_grpc(), .login_tokens = accounts() != nullptr,
                         .on_refused_hook = [this](std::string_view action, const core::Error& error) { actions_.refusals().add(action, error); }};
@@ -198,8 +201,7 @@ class Running {
   /// SMTP only takes mail in, so its listener has no transport's name.
   Result<void> listen_for_smtp(core::Handler* broker) {
     if (!serves_smtp(settings_)) return core::ok();
-    const auto policy = [this]() -> const services::access::Policy& { return actions_.policy(); };
-    FLEXI_TRY(auto port, open_smtp_port(settings_, {*broker, policy, *credentials_, actions_.refusals()}, process_));
+    FLEXI_TRY(auto port, open_smtp_port(settings_, {*broker, policy(), *credentials_, actions_.refusals()}, process_));
     listeners_.push_back({core::Via::automatic, std::move(port)});
     return core::ok();
   }
@@ -252,7 +254,21 @@ class Running {
   core::Handler* accounts() { return role_.broker || !role_.services.empty() ? ways_.any_to(kAuthentication) : nullptr; }
   core::Handler* guarded(core::Handler* door, std::optional<services::access::Gate>& gate) {
     if (!door) return nullptr;
-    return &gate.emplace(*door, [this]() -> const services::access::Policy& { return actions_.policy(); }, *credentials_, actions_.refusals());
+    return &gate.emplace(*door, policy(), *credentials_, actions_.refusals(), delay_quota_);
+  }
+  services::access::Gate::CurrentPolicy policy() {
+    return [this]() -> const services::access::Policy& { return actions_.policy(); };
+  }
+  /// Counts the users' delayed requests again, and starts to release those that wait before RabbitMQ.
+  Result<void> resume_delayed() {
+    auto* queue = storage_.queue ? storage_.queue.get() : storage_.delays.get();
+    if (!queue) return core::ok();
+    FLEXI_TRY(queue->each_delayed_by_users([this](std::string action, std::string caller, core::Timestamp due) {
+      delay_quota_.reserve({std::move(action), std::move(caller), due}, std::numeric_limits<std::int64_t>::max());
+    }));
+    auto* delayed = queueing_.delayed();
+    if (!delayed) return core::ok();
+    return delayed->start(due_check_.emplace(delayed->release(), policy(), *credentials_, services::access::DueCheck::Delayed::all));
   }
   /// By gRPC where the logger can be reached so; else as any log that must be stored.
   core::Via log_grpc() const {
@@ -272,7 +288,8 @@ class Running {
     };
     for (auto& service : kServices) (void)ways_.any_to(service.name);  // made before threads ask
     listener_ = std::make_unique<services::listener::ListenerService>(route, process_.log);
-    return queueing_.consume(*listener_);
+    if (!storage_.queue) return queueing_.consume(*listener_);
+    return queueing_.consume(due_check_.emplace(*listener_, policy(), *credentials_, services::access::DueCheck::Delayed::marked));
   }
 
   services::lab::LabPorts lab_ports() {
@@ -348,6 +365,8 @@ class Running {
   std::optional<ServicesDoor> door_;
   std::optional<services::broker::KeyScope> key_scope_;  ///< where there is no broker
   std::optional<services::access::Credentials> credentials_;
+  services::access::DelayQuota delay_quota_;
+  std::optional<services::access::DueCheck> due_check_;
   std::optional<services::access::Gate> broker_gate_, services_gate_;
   std::vector<Listening> listeners_;
 };

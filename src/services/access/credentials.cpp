@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/access/credentials.hpp"
 
+#include <charconv>
+
 #include "core/caller_name.hpp"
+#include "core/identify_action.hpp"
 #include "core/key_store.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/url/percent_coding.hpp"
@@ -60,6 +63,17 @@ Result<Credentials::Verified> read_identity(const Result<core::Reply>& answer, b
   return std::make_shared<const Identity>(std::move(identity).value());
 }
 
+/// @param name "user:17" or "key:shop"
+core::Json identify_params(std::string_view name) {
+  const auto own = name.substr(name.find(':') + 1);
+  std::int64_t id = 0;
+  std::from_chars(own.data(), own.data() + own.size(), id);
+  runtime::JsonWriter json;
+  if (name.starts_with("key:")) json.begin_object().field("key", own);
+  else json.begin_object().field("user", id);
+  return {json.end_object().take()};
+}
+
 }  // namespace
 
 void add_token_field(core::Json& params, const std::string& token) {
@@ -94,6 +108,16 @@ core::awaitable<Result<Credentials::Verified>> Credentials::verify(std::string b
   const auto asked_at = now_();
   const auto result = read_identity(co_await accounts_->handle(request, std::move(context)), is_key);
   co_return is_key ? update_cache(bearer, result, asked_at) : result;
+}
+
+core::awaitable<Result<Credentials::Verified>> Credentials::identify(std::string caller, core::CallContext context) {
+  if (!accounts_) co_return core::unavailable("peers.authentication is not set");
+  const core::Request request{.id = core::MessageId::generate(),
+                              .action = std::string(core::actions::kUsersIdentify),
+                              .payload = identify_params(core::caller_name(caller))};
+  const auto answer = co_await accounts_->handle(request, std::move(context));
+  if (!answer) co_return answer.error();
+  co_return read_identity(answer, caller.starts_with("key:"));
 }
 
 Result<Credentials::Verified> Credentials::update_cache(const std::string& key, Result<Verified> result,

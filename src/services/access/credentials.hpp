@@ -32,6 +32,10 @@ class Credentials {
   Verified cached(const std::string& key);
   /// @return unauthenticated if it is not valid; any other error if that is unknown
   core::awaitable<core::Result<Verified>> verify(std::string bearer, core::CallContext context);
+  /// What a user or key that was verified earlier is now. It needs no credential, and uses no cache.
+  /// @param caller as CallContext::caller
+  /// @return not_found if the user is deleted or disabled, or the key revoked; any other error if that is unknown
+  core::awaitable<core::Result<Verified>> identify(std::string caller, core::CallContext context);
   /// Makes a revocation take effect in this process at once.
   void forget_keys();
 

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/access/gate.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/account_actions.hpp"
+#include "core/caller_name.hpp"
 #include "core/key_store.hpp"
 #include "runtime/policies/clock.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/unicode.hpp"
+#include "services/access/due_check.hpp"
 #include "services/access/verified_stream.hpp"
 
 namespace flexi::services::access {
@@ -85,7 +89,7 @@ Gate::Answer Gate::handle(Request request, CallContext context) {
   // A built-in service is not told who calls, so a token matters to it only as the scope of an idempotency key.
   const bool is_unused = bearer.empty() || action_of(request) == actions::kAuth ||
                          (!is_key && !request.id_from_caller && core::find_action(request.action));
-  if (is_open && is_unused) return forward(std::move(request), std::move(context));
+  if (is_open && is_unused) return admit(std::move(request), std::move(context), false);
   const bool uses_cache = is_key && request.action != actions::kLogsTail;
   if (const auto identity = uses_cache ? credentials_.cached(bearer) : nullptr)
     return authorize(std::move(request), std::move(context), *identity);
@@ -106,7 +110,7 @@ Gate::Answer Gate::verify(Request request, CallContext context, std::string bear
     co_return reply;
   }
   if (is_optional && (may_stay_unknown || !core::is_transient(identity.error().kind)))
-    co_return co_await forward(std::move(request), std::move(context));
+    co_return co_await admit(std::move(request), std::move(context), false);
   if (identity.error().kind != core::ErrorKind::unauthenticated) co_return identity.error();
   const bool has_login_ended = !bearer.starts_with(core::kKeyPrefix) && identity.error().code != core::kForeignToken;
   if (has_login_ended) co_return co_await refuse_quietly(identity.error());
@@ -121,7 +125,36 @@ Gate::Answer Gate::authorize(Request&& request, CallContext&& context, const Ide
     }
   context.caller =
       identity.is_administrator && core::is_administrative(request.action) ? kAdministrator.caller : identity.caller;
-  return forward(std::move(request), std::move(context));
+  return admit(std::move(request), std::move(context), identity.is_key || identity.is_administrator);
+}
+
+Gate::Answer Gate::admit(Request&& request, CallContext&& context, bool is_trusted) {
+  const auto& policy = policy_();
+  // The broker refuses the delay of an action that does not exist, or that never waits.
+  if (request.deliver_at == core::Timestamp{} || !policy.rules.contains(request.action) ||
+      !core::may_wait(request.action))
+    return forward(std::move(request), std::move(context));
+  if (core::is_user_or_key(context.caller)) mark_as_delayed(context);
+  const auto& rule = rule_of(request);
+  const bool is_developer =
+      rule.admits_anonymous(context.from_this_machine) &&
+      (policy.mode == Mode::development || (policy.mode == Mode::unset && context.from_this_machine));
+  if (is_trusted || is_developer) return forward(std::move(request), std::move(context));
+  if (rule.max_delayed_per_user == 0)
+    return refuse_quietly(core::permission_denied(
+        fmt::format("only keys and administrators may delay {}, because it has no max_delayed_per_user",
+                    request.action)));
+  return delay_within_quota(std::move(request), std::move(context), rule.max_delayed_per_user);
+}
+
+Gate::Answer Gate::delay_within_quota(Request request, CallContext context, std::int64_t limit) {
+  const DelayQuota::Delayed delayed{.action = request.action, .caller = context.caller, .due = request.deliver_at};
+  if (!delays_.reserve(delayed, limit))
+    co_return core::overloaded(
+        fmt::format("this caller already has {} delayed requests of {}: wait until one is due", limit, request.action));
+  auto reply = co_await inner_.handle(std::move(request), std::move(context));
+  if (reply ? reply.value().duplicate : reply.error().sent == core::Sent::no) delays_.release(delayed);
+  co_return reply;
 }
 
 Gate::Answer Gate::forward(Request&& request, CallContext&& context) {

@@ -5,6 +5,7 @@
 
 #include "core/handler.hpp"
 #include "services/access/credentials.hpp"
+#include "services/access/delay_quota.hpp"
 #include "services/access/policy.hpp"
 #include "services/access/refusals.hpp"
 
@@ -18,8 +19,8 @@ class Gate final : public core::Handler {
   /// The policy in force, which a reload replaces.
   using CurrentPolicy = std::function<const Policy&()>;
 
-  Gate(core::Handler& inner, CurrentPolicy policy, Credentials& credentials, Refusals& refusals)
-      : inner_(inner), policy_(std::move(policy)), credentials_(credentials), refusals_(refusals) {}
+  Gate(core::Handler& inner, CurrentPolicy policy, Credentials& credentials, Refusals& refusals, DelayQuota& delays)
+      : inner_(inner), policy_(std::move(policy)), credentials_(credentials), refusals_(refusals), delays_(delays) {}
 
   /// @return unauthenticated if a credential is missing or invalid; permission_denied if it does not suffice; otherwise
   /// as `inner`
@@ -30,6 +31,9 @@ class Gate final : public core::Handler {
   const Rule& rule_of(const core::Request& request) const;
   Answer verify(core::Request request, core::CallContext context, std::string bearer, bool is_optional);
   Answer authorize(core::Request&& request, core::CallContext&& context, const Identity& identity);
+  /// @param is_trusted the caller is a key or an administrator
+  Answer admit(core::Request&& request, core::CallContext&& context, bool is_trusted);
+  Answer delay_within_quota(core::Request request, core::CallContext context, std::int64_t limit);
   Answer forward(core::Request&& request, core::CallContext&& context);
   Answer log_in_as_example(core::Request request, core::CallContext context);
   Answer change_key(core::Request request, core::CallContext context);
@@ -39,6 +43,7 @@ class Gate final : public core::Handler {
   const CurrentPolicy policy_;
   Credentials& credentials_;
   Refusals& refusals_;
+  DelayQuota& delays_;
 };
 
 }  // namespace flexi::services::access

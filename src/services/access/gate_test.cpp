@@ -37,7 +37,8 @@ struct TokenGateTest : testing::Test {
   Credentials::Clock::time_point now = Credentials::Clock::now();
   Credentials credentials{&accounts, [this] { return now; }};
   Refusals refusals{runtime::LogSink::none(), metrics};
-  Gate gate{inner, [this]() -> const Policy& { return policy; }, credentials, refusals};
+  DelayQuota delays;
+  Gate gate{inner, [this]() -> const Policy& { return policy; }, credentials, refusals, delays};
   bool has_idempotency_key = false;
 
   core::Result<core::Reply> call(std::string action, std::string bearer, std::string caller = "") {

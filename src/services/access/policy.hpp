@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -35,6 +36,7 @@ struct Rule {
   std::set<std::string> named_keys{};  ///< "key:shop", if it lists the action
   core::UserRoles roles{};             ///< users who have any of them
   bool administrators = true;
+  std::int64_t max_delayed_per_user = 0;  ///< 0: users may not delay
   bool awaits_choice = false;  ///< it is closed to other machines only because `production` is not set
 
   /// Reads the setting `callers`.

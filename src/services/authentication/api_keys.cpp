@@ -92,6 +92,15 @@ awaitable<Result<Reply>> ApiKeys::identify(std::string secret, CallContext conte
   co_return core::unauthenticated("the API key is unknown, or has been revoked");
 }
 
+awaitable<Result<Reply>> ApiKeys::describe(std::string name, CallContext context) {
+  if (store_) {
+    FLEXI_CO_TRY(const auto keys, co_await store_->list(context));
+    const auto found = std::ranges::find(keys, name, &core::ApiKey::name);
+    if (found != keys.end()) co_return Reply{.message = "ok", .data = key_json(*found)};
+  }
+  co_return core::not_found("the API key has been revoked");
+}
+
 awaitable<Result<Reply>> ApiKeys::list(CallContext context) {
   FLEXI_CO_TRY(const auto keys, co_await store_->list(context));
   runtime::JsonWriter json;

@@ -18,6 +18,8 @@ class ApiKeys final : public core::Handler {
   core::awaitable<core::Result<core::Reply>> handle(core::Request request, core::CallContext context) override;
   /// @return the key's name and actions; unauthenticated if it is unknown
   core::awaitable<core::Result<core::Reply>> identify(std::string secret, core::CallContext context);
+  /// @return the same by its name; not_found if it is unknown
+  core::awaitable<core::Result<core::Reply>> describe(std::string name, core::CallContext context);
 
  private:
   core::awaitable<core::Result<core::Reply>> list(core::CallContext context);

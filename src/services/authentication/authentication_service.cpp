@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include "core/account_actions.hpp"
+#include "core/identify_action.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/unicode.hpp"
 #include "services/authentication/account_rules.hpp"
@@ -50,7 +51,8 @@ awaitable<Result<Reply>> AuthenticationService::handle(core::Request request, Ca
     co_return co_await log_in(std::move(request.payload.edit<core::Credentials>()), std::move(context));
   }
   const bool is_invitation = request.action == core::actions::kUsersInvite, is_feed = request.action == core::actions::kUsersTakeChanges;
-  if (const bool is_me = request.action.starts_with("me."); is_me || is_invitation || is_feed || request.action.starts_with("account.")) {
+  const bool identifies = request.action == core::actions::kUsersIdentify;
+  if (const bool is_me = request.action.starts_with("me."); is_me || is_invitation || is_feed || identifies || request.action.starts_with("account.")) {
     if (!request.payload.get_if<core::Json>()) co_return core::invalid_argument(request.action + " takes a JSON object" + (is_me ? " with the field token" : ""));
     auto& text = request.payload.edit<core::Json>().text;
     auto params = runtime::JsonObject::parse(text);
@@ -58,6 +60,7 @@ awaitable<Result<Reply>> AuthenticationService::handle(core::Request request, Ca
     if (!params) co_return params.error();
     if (is_invitation) co_return co_await self_service_.invite(std::move(params).value(), std::move(context));
     if (is_feed) co_return co_await take_changes(parts_.accounts, std::move(params).value(), std::move(context));
+    if (identifies) co_return co_await identify(std::move(params).value(), std::move(context));
     if (is_me) co_return co_await handle_me(std::move(request.action), std::move(params).value(), std::move(context));
     co_return co_await handle_account(std::move(request.action), std::move(params).value(), std::move(context));
   }

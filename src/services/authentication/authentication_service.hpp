@@ -45,6 +45,8 @@ class AuthenticationService final : public core::Handler {
   /// @param user without an id and an address if there is none
   core::awaitable<void> note_failure(SharedLockout::Attempt attempt, core::User user, std::string reason, core::CallContext context);
   Answer whose(std::optional<std::string> token, core::CallContext context);
+  Answer identify(runtime::JsonObject params, core::CallContext context);
+  Answer describe_caller(core::UserAccount account, core::CallContext context);
   Answer change_password(Caller caller, runtime::JsonObject params, core::CallContext context);
   Answer change_names(core::User user, runtime::JsonObject params, core::CallContext context);
   Answer change_email(core::User user, runtime::JsonObject params, core::CallContext context);

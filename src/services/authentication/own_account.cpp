@@ -37,11 +37,28 @@ awaitable<Result<Reply>> AuthenticationService::handle_me(std::string action, Js
 awaitable<Result<Reply>> AuthenticationService::whose(std::optional<std::string> token, CallContext context) {
   if (token && token->starts_with(core::kKeyPrefix)) co_return co_await keys_.identify(*token, context);
   FLEXI_CO_TRY(const auto caller, co_await sessions_.verify(token, context));
-  FLEXI_CO_TRY(const bool administers, co_await is_administrator(caller.account, context));
-  auto data = to_json(caller.account.user);
+  co_return co_await describe_caller(caller.account, std::move(context));
+}
+
+awaitable<Result<Reply>> AuthenticationService::identify(JsonObject params, CallContext context) {
+  FLEXI_CO_TRY(const auto key, params.string("key"));
+  FLEXI_CO_TRY(const auto id, params.integer("user"));
+  FLEXI_CO_TRY(params.nothing_unknown());
+  if (key) co_return co_await keys_.describe(*key, std::move(context));
+  if (!id) co_return core::invalid_argument("user or key is required");
+  auto account = co_await parts_.accounts.find(*id, std::string(), context);
+  if (!account && account.error().kind != core::ErrorKind::not_found) co_return account.error();
+  if (!account) co_return core::not_found("the user has been deleted");
+  if (!account.value().user.active) co_return core::not_found("the user has been disabled");
+  co_return co_await describe_caller(std::move(account).value(), std::move(context));
+}
+
+awaitable<Result<Reply>> AuthenticationService::describe_caller(core::UserAccount account, CallContext context) {
+  FLEXI_CO_TRY(const bool administers, co_await is_administrator(account, context));
+  auto data = to_json(account.user);
   data.pop_back();
-  if (caller.account.state.signed_up) data += ",\"signed_up\":true";
-  if (!caller.account.state.roles.empty()) data += ",\"roles\":" + roles_array(caller.account.state.roles);
+  if (account.state.signed_up) data += ",\"signed_up\":true";
+  if (!account.state.roles.empty()) data += ",\"roles\":" + roles_array(account.state.roles);
   data += administers ? ",\"administrator\":true}" : ",\"administrator\":false}";
   co_return Reply{.message = "ok", .data = std::move(data)};
 }

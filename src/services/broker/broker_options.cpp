@@ -57,8 +57,14 @@ void describe_callers(runtime::OptionVisitor& v, std::vector<std::string>& calle
           {.never_empty = true, .audience = callers.empty() ? runtime::Audience::advanced : runtime::kEveryday, .unset = callers.empty()});
 }
 
+void describe_delay_quota(runtime::OptionVisitor& v, std::int64_t& max_delayed_per_user) {
+  v.field("max_delayed_per_user", max_delayed_per_user, "Delayed requests that each user may have waiting at a broker; anonymous callers count as one user. 0: only keys and administrators may delay",
+          {.least = 0, .most = 1'000'000});
+}
+
 void BuiltInOptions::describe(runtime::OptionVisitor& v) {
   describe_callers(v, callers);
+  if (kind == Kind::effect) describe_delay_quota(v, max_delayed_per_user);
   RouteOptions::describe(v);
 }
 

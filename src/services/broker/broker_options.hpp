@@ -34,9 +34,11 @@ struct RouteOptions {
 
 /// The setting `callers` of an action.
 void describe_callers(runtime::OptionVisitor& v, std::vector<std::string>& callers);
+void describe_delay_quota(runtime::OptionVisitor& v, std::int64_t& max_delayed_per_user);
 
 struct BuiltInOptions : RouteOptions {
   std::vector<std::string> callers{};
+  std::int64_t max_delayed_per_user = 0;  ///< of mail only
   void describe(runtime::OptionVisitor& v);
 };
 

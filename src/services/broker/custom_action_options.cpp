@@ -167,6 +167,7 @@ void CustomActionOptions::describe(runtime::OptionVisitor& v) {
   v.field("protected", is_protected, "Callers need the token of a login, a key that lists the action, or the administrator's token. If omitted for an action with a signed hook or with database changes, this applies to callers on other machines",
           {.audience = runtime::kEveryday, .unset = is_protected_remotely()});
   describe_callers(v, callers);
+  describe_delay_quota(v, max_delayed_per_user);
   job.describe(v);
   describe_journal(v);
   v.group("retry", "Retries of its queued messages", retry);

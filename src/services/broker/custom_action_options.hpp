@@ -56,6 +56,7 @@ struct CustomActionOptions {
   std::vector<std::string> hook_keep{};     ///< further names of origin() to store
   std::vector<std::string> origin_names{};  ///< not a setting: what its expressions, and those of the actions that it feeds, pass to origin()
   std::int64_t parallelism = 0;
+  std::int64_t max_delayed_per_user = 0;
 
   void describe(runtime::OptionVisitor& v);
   void describe_webhooks(runtime::OptionVisitor& v);  ///< the last of these
