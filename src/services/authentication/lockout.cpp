@@ -53,7 +53,11 @@ Lockout::Attempt Lockout::begin(std::string_view account, std::string_view clien
   if (shared) adopt(entry, *shared, now);
   // Those under way may all fail: guesses at the same time are guesses all the same.
   const bool refused = now < entry.locked_until || (entry.under_way > 0 && entry.failures + entry.under_way >= options_.free_failures);
-  if (refused) return {nullptr, {}, true};
+  if (refused) {
+    Attempt attempt(nullptr, {}, true);
+    attempt.must_wait_ = now >= entry.locked_until;
+    return attempt;
+  }
   ++entry.under_way;
   return {this, std::move(key), false};
 }

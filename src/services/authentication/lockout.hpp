@@ -46,10 +46,12 @@ class Lockout {
   /// One login under way. Destroyed without a word it counts as nothing.
   class Attempt {
    public:
-    Attempt(Attempt&& other) noexcept : lockout_(other.lockout_), key_(std::move(other.key_)), refused_(other.refused_), running_(std::exchange(other.running_, false)) {}
+    Attempt(Attempt&& other) noexcept : lockout_(other.lockout_), key_(std::move(other.key_)), refused_(other.refused_), must_wait_(other.must_wait_), running_(std::exchange(other.running_, false)) {}
     ~Attempt();
     /// Too early: whatever the password is, the answer is no. Refused attempts neither count nor prolong.
     bool refused() const { return refused_; }
+    /// Refused only because the attempts under way may use up the free failures: begin again when one has ended.
+    bool must_wait() const { return must_wait_; }
     void succeeded();
     /// @return the delay that begins with this failure, where one does
     std::optional<std::chrono::milliseconds> failed();
@@ -61,7 +63,7 @@ class Lockout {
     Attempt(Lockout* lockout, std::string key, bool refused) : lockout_(lockout), key_(std::move(key)), refused_(refused), running_(lockout != nullptr) {}
     Lockout* lockout_;  ///< null: it is not counted
     std::string key_;
-    bool refused_, running_;
+    bool refused_, must_wait_ = false, running_;
   };
   /// @param account the same text for the same account
   /// @param client  an address as text; of IPv6 its first 64 bits count, which one household has to itself

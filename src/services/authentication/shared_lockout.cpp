@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "services/authentication/shared_lockout.hpp"
 
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include "runtime/text/unicode.hpp"
 #include "services/authentication/password_stamp.hpp"
 #include "services/authentication/secrets.hpp"
@@ -11,6 +14,18 @@ core::awaitable<SharedLockout::Attempt> SharedLockout::begin(std::string email, 
                                                              std::string client, core::CallContext context) {
   // Hashed, because what is nobody's address may be a password in the wrong field.
   const auto account = hex_digest(password_stamp(password_hash) + runtime::without_case(email));
+  // It polls, because each try must read the count that other processes share.
+  constexpr std::chrono::milliseconds kFirstPause{5}, kLongestPause{100};
+  for (auto pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+    auto attempt = co_await try_begin(account, client, context);
+    if (!attempt.local.must_wait() || context.expired()) co_return attempt;
+    boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor, pause);
+    co_await timer.async_wait(boost::asio::use_awaitable);
+  }
+}
+
+core::awaitable<SharedLockout::Attempt> SharedLockout::try_begin(std::string account, std::string client,
+                                                                 core::CallContext context) {
   auto key = "login:" + hex_digest(account + network_of(client));
   std::optional<Lockout::SharedCount> shared;
   if (options_.free_failures > 0) {

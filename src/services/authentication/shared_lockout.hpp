@@ -25,6 +25,7 @@ class SharedLockout {
     bool refused() const { return local.refused(); }
   };
 
+  /// Waits for its turn, within the deadline, while other attempts for the same account and client are under way.
   /// @param password_hash empty for an unknown user
   /// @param client        as for Lockout::begin()
   core::awaitable<Attempt> begin(std::string email, std::string password_hash, std::string client,
@@ -34,6 +35,8 @@ class SharedLockout {
   core::awaitable<std::optional<std::chrono::milliseconds>> failed(Attempt attempt);
 
  private:
+  core::awaitable<Attempt> try_begin(std::string account, std::string client, core::CallContext context);
+
   const AuthenticationParts& parts_;
   const LockoutOptions options_;
   Lockout lockout_;
