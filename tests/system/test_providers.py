@@ -114,6 +114,10 @@ def test_the_rules_of_sign_up_apply_and_reveal_no_account(visit, company):
     company.userinfo = {"sub": "2", "email": "info@example.com", "email_verified": True}
     assert refused(visitor, company, 403, email=None) == "email_not_verified"
     assert log_in(visitor, company, sub="2", email=None)["user"]["email"] == "info@example.com"
+    company.userinfo = {"sub": "3", "email": "okta@example.com", "email_verified": True}
+    thin = {"email": "okta@example.com", "email_verified": None}
+    assert refused(visitor, company, 403, sub="4", **thin) == "email_not_verified"
+    assert log_in(visitor, company, sub="3", **thin)["user"]["email"] == "okta@example.com"
     closed.post(LINK, access=closed.log_in(GRACE)["access_token"], **come_back(closed, company))
     log_in(closed, company)
 
@@ -151,6 +155,8 @@ def test_a_bad_id_token_logs_nobody_in(visit, company):
         *({name: None} for name in ("iss", "aud", "exp", "nonce", "sub")),
         *({name: "another"} for name in ("iss", "aud", "azp", "exp", "nonce")),
         {"aud": [CLIENT_ID, "another"]},
+        {"aud": [CLIENT_ID, "another"], "azp": "another"},
+        {"aud": ["one", "another"], "azp": CLIENT_ID},
         {"exp": now - 120},
         {"nbf": now + 600},
         {"sub": ""},
@@ -169,6 +175,7 @@ def test_a_bad_id_token_logs_nobody_in(visit, company):
     assert refused(visitor, company, 403) == "provider_refused"
     company.use_key(ec.generate_private_key(ec.SECP256R1()), "ES256")
     log_in(visitor, company, aud=[CLIENT_ID], azp=CLIENT_ID, exp=now + 300.5, email_verified="true")
+    log_in(visitor, company, aud=["project", CLIENT_ID], azp=CLIENT_ID)
 
 
 def test_a_directory_without_email_verified_or_basic_authentication(visit, company):

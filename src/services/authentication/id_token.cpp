@@ -84,11 +84,16 @@ core::Error invalid_id_token(std::string reason) {
   return core::unauthenticated("the provider's ID token is not valid", std::move(reason));
 }
 
-/// We trust no other audience.
-bool is_only_audience(const Claims& claims, std::string_view client_id) {
+/// A token for further audiences too must say that it was issued to our client.
+bool is_for_client(const Claims& claims, std::string_view client_id) {
+  const auto party = claim_text(claims["azp"]);
+  if (!party.empty() && party != client_id) return false;
   simdjson::dom::array listed;
   if (claims["aud"].get(listed)) return claim_text(claims["aud"]) == client_id;
-  return listed.size() == 1 && claim_text(listed.at(0)) == client_id;
+  if (listed.size() > 1 && party.empty()) return false;
+  for (std::size_t i = 0; i < listed.size(); ++i)
+    if (claim_text(listed.at(i)) == client_id) return true;
+  return false;
 }
 
 }  // namespace
@@ -137,6 +142,7 @@ ProviderProfile ProviderProfile::of(const std::string& claims) {
                           .email = claim_text(read["email"]),
                           .first_name = name("given_name"),
                           .last_name = name("family_name")};
+  profile.has_email_verified = !read["email_verified"].error() && !read["email_verified"].is_null();
   if (read["email_verified"].get(profile.is_email_verified))
     profile.is_email_verified = claim_text(read["email_verified"]) == "true";
   return profile;
@@ -147,12 +153,11 @@ core::Result<ProviderProfile> check_id_claims(const std::string& claims, const E
   constexpr double kLeewaySeconds = 60;
   const Claims read(claims);
   const auto seconds = std::chrono::duration<double>(now.time_since_epoch()).count();
-  const auto issuer = claim_text(read["iss"]), party = claim_text(read["azp"]);
+  const auto issuer = claim_text(read["iss"]);
   // Google may omit the scheme.
   if (issuer != expected.issuer && "https://" + issuer != expected.issuer)
     return invalid_id_token("iss is not the issuer");
-  if (!is_only_audience(read, expected.client_id) || (!party.empty() && party != expected.client_id))
-    return invalid_id_token("aud or azp is not client_id");
+  if (!is_for_client(read, expected.client_id)) return invalid_id_token("aud or azp is not client_id");
   if (claim_number(read["exp"]).value_or(0) + kLeewaySeconds < seconds)
     return invalid_id_token("exp has passed: check the clocks");
   if (claim_number(read["nbf"]).value_or(0) - kLeewaySeconds > seconds)

@@ -28,6 +28,7 @@ core::Result<std::string> verify_id_token(const std::string& token, const std::v
 struct ProviderProfile {
   std::string subject{}, email{}, first_name{}, last_name{};
   bool is_email_verified = false;
+  bool has_email_verified = false;  ///< the claim is present, whether true or false
   core::Timestamp logged_in_at{};
 
   /// Of an ID token's claims, or of the response of the UserInfo endpoint.

@@ -161,14 +161,20 @@ Result<ProviderProfile> ProviderClient::exchange(Known known, const ProviderFlow
   const auto nonce = derived_secret(flow, "nonce");
   FLEXI_TRY(auto profile, check_id_claims(claims.value(), {options_.issuer, options_.client_id, nonce},
                                           std::chrono::system_clock::now()));
-  if (!profile.email.empty() || !is_secure_url(known->userinfo_url)) return profile;
+  const bool is_complete = !profile.email.empty() && (profile.has_email_verified || options_.trust_email);
+  if (is_complete || !is_secure_url(known->userinfo_url)) return profile;
 
   // Only a sign-up needs the address, so other logins succeed without it. Source: OpenID Connect Core 1.0 section 5.3.2
   const auto userinfo =
       fetch({.url = known->userinfo_url, .authorization = "Bearer " + text_member(tokens, "access_token")}, context);
-  auto fuller = userinfo ? ProviderProfile::of(userinfo.value()) : ProviderProfile();
-  fuller.logged_in_at = profile.logged_in_at;
-  return fuller.subject == profile.subject ? fuller : profile;
+  const auto fuller = userinfo ? ProviderProfile::of(userinfo.value()) : ProviderProfile();
+  if (fuller.subject != profile.subject || fuller.email.empty()) return profile;
+  // The address and its confirmation come from one source, so that one address is not confirmed by another's claim.
+  profile.email = fuller.email;
+  profile.is_email_verified = fuller.is_email_verified;
+  if (profile.first_name.empty()) profile.first_name = fuller.first_name;
+  if (profile.last_name.empty()) profile.last_name = fuller.last_name;
+  return profile;
 }
 
 }  // namespace flexi::services::authentication
