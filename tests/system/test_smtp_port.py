@@ -16,7 +16,8 @@ from smtp_port_support import LISTEN, caught, connect, found, make_key, message,
 
 pytestmark = embedded_only("starts its processes itself")
 EVERY_BYTE = bytes(byte for byte in range(256) if byte not in b"\r\n")
-RAW = b"To: header@example.com\r\nSubject: raw\r\nBcc: kept@example.com\r\n\r\n.\r\n..\r\n" + EVERY_BYTE + b"\r\n"
+BCC = b"bCC: hidden@example.com,\r\n other@example.com\r\n"
+RAW = b"To: header@example.com\r\nSubject: raw\r\n" + BCC + b"\r\n.\r\n..\r\nBcc: text\r\n" + EVERY_BYTE + b"\r\n"
 
 
 @pytest.fixture(scope="module")
@@ -154,7 +155,7 @@ def test_relaying_needs_a_key_that_may_send_mail(make_instance, smtp):
         client.login("app", make_key(http, "shop", "mail"))
         client.sendmail("", ["one@example.com", "two@example.com"], RAW)
         taken = smtp.taken()
-        assert without_received(taken.content) == RAW
+        assert without_received(taken.content) == RAW.replace(BCC, b"")
         assert (taken["mail_from"], taken["rcpt_tos"]) == ("<>", ["one@example.com", "two@example.com"])
 
         client.sendmail("a@example.com", "b@example.com", b"\r\nbare\n.\r\nline\r.\rends\r\n")

@@ -7,10 +7,29 @@
 
 #include "mailers/smtp/smtp_session.hpp"
 #include "runtime/async/blocking_pool.hpp"
+#include "runtime/text/unicode.hpp"
 
 namespace flexi::mailers::smtp {
 
 namespace {
+
+/// A client's complete message may name its blind copies, which every recipient would read.
+/// Source: RFC 5322 sections 2.2.3, 3.6.3 and 4.5.3
+void remove_bcc_fields(std::string& message) {
+  std::string kept;
+  std::string_view rest = message;
+  for (bool is_blind = false; !rest.empty();) {
+    const auto line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
+    if (line.front() != ' ' && line.front() != '\t') {
+      if (!line.contains(':')) break;  // the header has ended
+      const auto name = runtime::without_case(line.substr(0, line.find_first_of(": \t")));
+      is_blind = name == "bcc" || name == "resent-bcc";
+    }
+    if (!is_blind) kept += line;
+    rest.remove_prefix(line.size());
+  }
+  message.replace(0, message.size() - rest.size(), kept);
+}
 
 /// Sessions that no thread uses. As many are made as mails were ever sent at once, so at most one per pool thread.
 class IdleSessions {
@@ -49,6 +68,7 @@ class SmtpMailer final : public core::Mailer {
 
   core::awaitable<core::Result<core::Delivered>> deliver(core::RenderedMail mail, core::CallContext context) override {
     if (context.expired()) co_return core::deadline_exceeded("the request was not answered in time");
+    remove_bcc_fields(mail.mime);
     auto job = [this, mail = std::move(mail), deadline = context.deadline]() -> core::Result<core::Delivered> {
       // Not "too late": it was no attempt, and the mail's own time has not begun.
       if (stopping_ || core::CallContext::Clock::now() >= deadline) return core::unavailable("all connections to the SMTP server were in use");

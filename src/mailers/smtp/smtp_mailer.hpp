@@ -34,7 +34,7 @@ struct SmtpOptions {
   runtime::Problems validate() const;
 };
 
-/// Sends each mail's `mime` as it is to one SMTP server. At least once, as SMTP is: what the server may have taken is not sent again by itself.
+/// Sends each mail's `mime`, without its Bcc fields, to one SMTP server. At least once, as SMTP is: what the server may have taken is not sent again by itself.
 /// Certificates and host names are checked.
 ///   deliver() succeeds where the server took the mail for at least one recipient, and names the others (Delivered::refused). It gives
 ///   invalid_argument with the server's words where all were refused for good, and where an address needs SMTPUTF8 and the server has none;
