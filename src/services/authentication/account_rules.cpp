@@ -33,16 +33,22 @@ core::Result<void> check_email(std::string_view email) {
   return core::ok();
 }
 
-core::Result<void> check_single_recipient(std::string_view email) {
-  constexpr std::size_t kMaxLocalBytes = 64;  // Source: RFC 5321 section 4.5.3.1.1; the characters: RFC 5322 section 3.2.3
+// Source: RFC 5322 section 3.2.3
+core::Result<void> check_plain_email(std::string_view email) {
   FLEXI_TRY(check_email(email));
   if (email.find_first_of(R"(()<>[]:;\,")") != email.npos)
     return core::invalid_argument("email must be one plain address, such as name@example.com");
   const auto at = email.find('@');
-  if (at > kMaxLocalBytes) return core::invalid_argument("email must have at most 64 bytes before the @");
   for (const auto part : {email.substr(0, at), email.substr(at + 1)})
     if (part.starts_with('.') || part.ends_with('.') || part.find("..") != part.npos)
       return core::invalid_argument("email has a misplaced dot");
+  return core::ok();
+}
+
+core::Result<void> check_single_recipient(std::string_view email) {
+  constexpr std::size_t kMaxLocalBytes = 64;  // Source: RFC 5321 section 4.5.3.1.1
+  FLEXI_TRY(check_plain_email(email));
+  if (email.find('@') > kMaxLocalBytes) return core::invalid_argument("email must have at most 64 bytes before the @");
   return core::ok();
 }
 

@@ -10,7 +10,9 @@ namespace flexi::services::authentication {
 /// What a new account must keep. Each says in one sentence what would be right, and never repeats a password.
 /// @return invalid_argument that names the field
 core::Result<void> check_email(std::string_view email);
-/// As check_email(), and a mail's `to` takes it for exactly this one address, not for a list or a display name.
+/// As check_email(), without the separators of a list, and without misplaced dots.
+core::Result<void> check_plain_email(std::string_view email);
+/// As check_plain_email(), and a mail's `to` takes it for exactly this one address, not for a list or a display name.
 core::Result<void> check_single_recipient(std::string_view email);
 /// As check_single_recipient(), for an address that a user types in. Its domain has only one spelling.
 core::Result<void> check_chosen_email(std::string_view email);

@@ -18,7 +18,7 @@ namespace {
 /// What the account has already is not judged: it may be older than the rules, or written by others.
 Result<void> check_changes(const UserChanges& changes, const User& now) {
   if (changes.email && *changes.email != now.email) {
-    FLEXI_TRY(check_email(*changes.email));
+    FLEXI_TRY(check_plain_email(*changes.email));
   }
   if (changes.first_name && *changes.first_name != now.first_name) {
     FLEXI_TRY(check_person_name("first_name", *changes.first_name));
@@ -30,7 +30,7 @@ Result<void> check_changes(const UserChanges& changes, const User& now) {
 }
 
 Result<void> check_new_user(const NewUser& user, const PasswordPolicy& policy) {
-  FLEXI_TRY(check_email(user.email));
+  FLEXI_TRY(check_plain_email(user.email));
   FLEXI_TRY(check_person_name("first_name", user.first_name));
   FLEXI_TRY(check_person_name("last_name", user.last_name));
   return policy.check(user.password, {user.email, user.first_name, user.last_name});
