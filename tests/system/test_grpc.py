@@ -589,7 +589,8 @@ def test_codes_of_a_service_that_is_not_ours(peer, code, kind, sent):
     peer.answers["Call"] = lambda request, context: context.abort(getattr(grpc.StatusCode, code), "words\n\u00e9 50%")
     outcome = grpc_peers.call(peer.endpoint, "x", {})
     answered = code not in ("UNAVAILABLE", "DEADLINE_EXCEEDED")
-    assert outcome == {"ok": False, "kind": kind, "message": "words\n\u00e9 50%", "sent": sent, "answered": answered, "retry_after_ms": -1}
+    message = "the service failed" if code == "UNKNOWN" else "words\n\u00e9 50%"  # UNKNOWN has an exception's text
+    assert outcome == {"ok": False, "kind": kind, "message": message, "sent": sent, "answered": answered, "retry_after_ms": -1}
 
 
 def test_rich_errors_of_a_service_are_read(stubs, peer):

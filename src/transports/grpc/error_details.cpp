@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <utility>
 
 #include "drivers/wire/service_answer.hpp"
 #include "google/rpc/error_details.pb.h"
@@ -109,6 +110,9 @@ core::Error error_from(const ClientResult& result) {
     error.kind = *named;
     error.sent = core::Sent::no;
   }
+  // gRPC's libraries answer an exception with UNKNOWN and its text, which is not meant for callers.
+  if (!ours && result.answered && status.code == Code::unknown && result.trailing.find(kErrorKey).empty())
+    error.detail = std::exchange(error.message, "the service failed");
   if (result.trailing.find(kSentKey) == "maybe") error.sent = core::Sent::maybe;
   // Without our details these two are also what a wire, or a proxy, says by itself.
   error.answered = ours || (result.answered && status.code != Code::unavailable && status.code != Code::deadline_exceeded);
