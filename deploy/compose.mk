@@ -27,6 +27,8 @@ WAIT ?= 300
 # The names of the sites say where a browser finds the broker, and which page may administer, unless that is said itself.
 url_of = $(if $(1),$(if $(findstring ://,$(1)),$(1),https://$(1)))
 
+include deploy/exposure.mk
+
 CONTAINER_TARGETS := up up-build down service-build start stop logs ps push images secrets
 # For these targets alone: what else make runs shall not see them.
 $(CONTAINER_TARGETS): export IMAGES := $(IMAGES)
@@ -34,6 +36,9 @@ $(CONTAINER_TARGETS): export TAG := $(TAG)
 $(CONTAINER_TARGETS): export SECRETS_FOLDER := $(abspath $(SECRETS))
 $(CONTAINER_TARGETS): export BROKER_URL := $(or $(BROKER_URL),$(call url_of,$(BACKEND)))
 $(CONTAINER_TARGETS): export ORIGINS := $(or $(ORIGINS),$(call url_of,$(SITE)))
+$(CONTAINER_TARGETS): export FLEXI_PRODUCTION := $(compose_production)
+$(CONTAINER_TARGETS): export PROXY_PUBLISH := $(proxy_publish)
+$(CONTAINER_TARGETS): export EXAMPLE_USER := $(example_user)
 $(CONTAINER_TARGETS): export FLOWS_FILE = $(flows_file)
 $(CONTAINER_TARGETS): export FLOWS_DIGEST = $(call digest_of_flows,$(flows_file))
 $(CONTAINER_TARGETS): export DOCKER_BUILDKIT := 1
@@ -45,6 +50,7 @@ secrets: ## generate the missing secrets of deploy/compose.yaml in deploy/secret
 	@$(call with_journal,deploy/make-secrets $(SECRETS) journal)
 	@$(call with_journal,echo $(chosen_flows) >,rm -f) $(journal_record)
 	@deploy/make-secrets $(SECRETS)
+	@$(if $(in_production),touch,rm -f) $(production_record)
 
 images: ## build all images as flexiconnect/<service>:latest (REGISTRY=… TAG=… for other names)
 	@for image in $(OWN_IMAGES); do echo "$(IMAGES)/$$image:$(TAG)"; \
@@ -54,6 +60,7 @@ up: secrets ## start the containers from existing images, and wait until they ar
 	$(if $(filter yes,$(PRODUCTION)),$(error PRODUCTION is for Swarm; for Compose, add FLEXI_PRODUCTION=true to deploy/.env))
 	$(STACK_OF_CONTAINERS) up -d --no-build
 	@deploy/compose-wait $(WAIT) $(STACK_OF_CONTAINERS)
+	@echo "production is $(if $(in_production),on: callers need keys,off: anyone on this machine may call) (docs/deployment/containers.md)"
 	@echo "the shared journal is $(call with_journal,on with $(chosen_flows),off: docs/deployment/containers.md)"
 
 up-build: images ## build the images, then start the containers

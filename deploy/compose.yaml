@@ -2,14 +2,15 @@
 # All of FlexiConnect on one Docker host: `make up`, which makes the secrets first. Compose v2 and docker-compose 1.29 read it.
 #
 #   IMAGES, TAG        where the images are, and which: ${IMAGES}/broker-service:${TAG}
-#   PUBLISH            the host's address that the services' own ports are published on; the proxy's are on every one
+#   PUBLISH            the host's address that the services' own ports are published on
+#   PROXY_PUBLISH      likewise for the proxy's, with a colon after it; empty: every address. deploy/exposure.mk empties it in production
 #   HTTP_PORT, HTTPS_PORT   the proxy's
 #   SITE, BACKEND   the proxy's names of the page's site and the broker's; domains that lead here get certificates by themselves
 #   BROKER_URL, ORIGINS      where the browser finds the broker, and the page's origins, which may administer
 #   MAX_BODY_BYTES     the largest request body that the proxy accepts
 #   MONGO_IMAGE, RABBITMQ_IMAGE   other versions, such as those that created the volumes
 #   EXAMPLE_USER       yes: admin@example.com / verysecret is made in an empty database
-#   FLEXI_PRODUCTION   true: callers need keys. Set it in deploy/.env, so that no command omits it; it is passed on only if set
+#   FLEXI_PRODUCTION   true: callers need keys; false: anyone may call. It is passed on only if set, which deploy/exposure.mk does
 
 x-image: &image
   restart: unless-stopped
@@ -163,8 +164,8 @@ services:
       - caddy-config:/config
     networks: [edge]
     ports:
-      - "${HTTP_PORT:-80}:80"
-      - "${HTTPS_PORT:-443}:443"
+      - "${PROXY_PUBLISH-127.0.0.1:}${HTTP_PORT:-80}:80"
+      - "${PROXY_PUBLISH-127.0.0.1:}${HTTPS_PORT:-443}:443"
     depends_on:
       broker-service: {condition: service_healthy}
       front-end: {condition: service_healthy}

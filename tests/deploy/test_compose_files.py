@@ -101,12 +101,12 @@ def test_the_dockerfile_asks_no_registry_for_a_frontend():
 
 def test_published_ports(composed):
     def published(service):
-        return [re.sub(r"\$\{[A-Z_]+:-([^}]*)\}", r"\1", port) for port in composed["services"][service].get("ports", [])]
+        return [re.sub(r"\$\{[A-Z_]+:?-([^}]*)\}", r"\1", port) for port in composed["services"][service].get("ports", [])]
 
     assert published("broker-service") == ["127.0.0.1:8080:80", "127.0.0.1:50001:50001", "127.0.0.1:5001:5001"]
     assert published("front-end") == ["127.0.0.1:8081:80"] and published("authentication-service") == ["127.0.0.1:8082:80"]
     assert published("logger-service") == published("mail-service") == published("listener-service") == []
-    assert published("caddy") == ["80:80", "443:443"]
+    assert published("caddy") == ["127.0.0.1:80:80", "127.0.0.1:443:443"]
     for service, ports in {"postgres": [5432], "mongo": [27017], "rabbitmq": [5672, 15672], "mailhog": [1025, 8025]}.items():
         assert published(service) == [f"127.0.0.1:{port}:{port}" for port in ports]
 

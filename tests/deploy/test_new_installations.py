@@ -3,6 +3,7 @@
 covers the Debian package."""
 
 import os
+import pathlib
 import shutil
 
 import pytest
@@ -24,7 +25,9 @@ case "$1 $2" in
   "stack deploy")
     [ -z "$ROLLS_BACK" ] || exit 0
     for stack; do :; done
-    case "$*" in *" --compose-file deploy/production/swarm.yml "*) echo FLEXI_PRODUCTION=true ;; esac > "service/${stack}_broker-service"
+    case "$*" in *" --compose-file deploy/production/swarm.yml "*) echo FLEXI_PRODUCTION=true ;;
+      *" --compose-file deploy/development/swarm.yml "*) echo FLEXI_PRODUCTION=false ;;
+    esac > "service/${stack}_broker-service"
     rm -f flows "service/${stack}_journal-setup"
     case "$*" in *" --compose-file deploy/shared-journal/swarm.yml "*)
       test -e "secret/${stack}_journal_url" || exit 1
@@ -63,7 +66,7 @@ class Swarm:
         return self.state()
 
     def state(self):
-        return "on" if "PRODUCTION" in self.broker.read_text() else "off"
+        return "on" if "PRODUCTION=true" in self.broker.read_text().replace("True", "true") else "off"
 
     def flows_after(self, *settings):
         """Deploys, and returns the name of the flows' file; None without the shared journal."""
@@ -107,6 +110,15 @@ def test_an_existing_stack_does_not_get_production(swarm):
 def test_a_choice_is_remembered(swarm):
     for choice, state in (("no", "off"), ("yes", "on"), ("no", "off")):
         assert [swarm.deploy(f"PRODUCTION={choice}"), swarm.deploy()] == [state] * 2
+
+
+def test_only_production_no_opens_a_stack(swarm: Swarm) -> None:
+    swarm.deploy_as_released()
+    for settings, is_open in (([], False), (["PRODUCTION=no"], True), ([], True), (["PRODUCTION=yes"], False)):
+        swarm.deploy(*settings)
+        assert ("FLEXI_PRODUCTION=false" in swarm.broker.read_text()) == is_open, settings
+    services = environments("deploy/swarm.yml", "deploy/development/swarm.yml")
+    assert {name for name, variables in services.items() if variables.get("FLEXI_PRODUCTION") == "false"} == SERVICES
 
 
 def test_production_that_was_set_on_the_service_is_kept(swarm):
@@ -200,6 +212,25 @@ def test_compose_takes_production_from_its_env_file(tmp_path):
     assert "deploy/.env" in run("make", "-n", "up", "COMPOSE=docker-compose", "PRODUCTION=yes").stderr
 
 
+def test_compose_is_on_loopback_or_in_production(tmp_path: pathlib.Path) -> None:
+    def exposure(*settings: str, env_file: str = "") -> tuple[str, str, bool]:
+        """FLEXI_PRODUCTION, FLEXI_EXAMPLE_USER, and whether other machines reach the proxy."""
+        (tmp_path / "env").write_text(env_file)
+        own = [f"SECRETS={tmp_path}/secrets", f"ENV_FILE={tmp_path}/env", "SHARED_JOURNAL=no", *settings]
+        output("make", "secrets", *own)  # the first step of `up`
+        render = "COMPOSE=docker-compose -f deploy/compose.yaml config; true"
+        services = yaml.safe_load(output("make", "-s", "ps", render, *own))["services"]
+        variables = services["authentication-service"]["environment"]
+        is_public = any("127.0.0.1" not in str(port) for port in services["caddy"]["ports"])
+        return variables["FLEXI_PRODUCTION"], variables["FLEXI_EXAMPLE_USER"], is_public
+
+    development, production = ("false", "yes", False), ("true", "no", True)
+    assert exposure("SITE=https://localhost:8443") == development
+    assert exposure("SITE=flexi.example") == exposure() == production
+    assert exposure("SITE=flexi.example", "FLEXI_PRODUCTION=false") == development
+    assert exposure(env_file='FLEXI_PRODUCTION="true" # keys\n# FLEXI_PRODUCTION=false\n') == production
+
+
 @pytest.mark.parametrize("file", ["deploy/compose.yaml", "deploy/swarm.yml"])
 def test_the_proxy_gets_its_body_limit(file):
     assert environments(file, MAX_BODY_BYTES="26214400")["caddy"]["MAX_BODY_BYTES"] == "26214400"
@@ -246,9 +277,9 @@ def test_the_kubernetes_template_sets_the_body_limit(tmp_path):
 
 @pytest.mark.usefixtures("template")
 @pytest.mark.parametrize("name", ["example", "shared-journal"])
-def test_existing_kubernetes_overlays_do_not_get_production(name, tmp_path):
+def test_the_kubernetes_examples_have_production_and_a_users_own_overlay_does_not_get_it(name, tmp_path):
     overlay = tmp_path / "kubernetes/overlays" / name
-    assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)
+    assert 'FLEXI_PRODUCTION: "true"' in output("kubectl", "kustomize", overlay)
     assert ("FLEXI_JOURNAL" in output("kubectl", "kustomize", overlay)) == (name == "shared-journal")
     output("tar", "-xf", "tests/deploy/data/eb534be1.tar.xz", "-C", tmp_path, "kubernetes")
     assert "FLEXI_PRODUCTION" not in output("kubectl", "kustomize", overlay)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Kept for installations that refer to it; it admits anonymous callers. For a new installation, copy ../../template.
+# Kept for installations that refer to it. For a new installation, copy ../../template.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: flexiconnect
@@ -18,6 +18,8 @@ configMapGenerator:
   - name: flexiconnect
     behavior: merge
     literals:
+      # Callers need keys: docs/deployment/production.md.
+      - FLEXI_PRODUCTION=true
       # The cluster's pod network, where the ingress controller calls from: its X-Forwarded-For says who logs in.
       - FLEXI_HTTP_TRUSTED_PROXIES=10.244.0.0/16
       - FLEXI_HTTP_ALLOWED_ORIGINS=https://page.example.com
