@@ -29,10 +29,11 @@ info:
     **Broker and services.** The broker serves `POST /`, `/handle` and `/log-gRPC`. The services serve `/authenticate`, `/log`, `/send`
     and `/actions/{action}`. The all-in-one process serves both at one address.
 
-    **Access.** Contract calls are open to any origin. Reading and administration are same-origin by default, and remote (non-loopback)
-    callers need the administrator's token or the login token of a user in `authentication.administrators`. A request with a proxy
-    header (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) counts as remote. With `production`, every call but a login, a webhook
-    or a probe needs an API key or an administrator, unless its action says otherwise.
+    **Access.** Reading and administration are same-origin by default, and need the administrator's token or the login token of a user
+    in `authentication.administrators`. Every other call but a login, a webhook or a probe needs an API key or an administrator, unless
+    its action says otherwise. If `production` is not set, a direct caller on loopback needs no key; a request with a proxy header
+    (`Forwarded`, `Via`, `X-Real-IP`, `X-Forwarded-…`) or a foreign origin is not direct. With `production = false`, no caller needs a
+    key, and a direct caller needs no token.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -71,7 +72,7 @@ paths:
       summary: Check that the broker responds
       description: |
         Does nothing. The body is optional; if present, it must be one JSON value. The response is always the same, and has no
-        `X-Flexi-Id` or `X-Flexi-Way` because no message is sent. In production it takes any API key, and has an id.
+        `X-Flexi-Id` or `X-Flexi-Way` because no message is sent. Where calls need a key, it takes any API key, and has an id.
       security: [{}, {adminToken: []}, {loginToken: []}]
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -2897,7 +2898,7 @@ components:
     adminToken:
       type: http
       scheme: bearer
-      description: The administrator's token, or an API key that lists the action. Administration requires it from remote callers, and from all with `admin_token_always` or `production`
+      description: The administrator's token, or an API key that lists the action. Administration requires it, except on loopback with `production = false` and without `admin_token_always`
     loginToken:
       type: http
       scheme: bearer

@@ -152,7 +152,7 @@ def url_of(server, database):
 
 def test_going_to_production(reader):
     settings, commands = (
-        (ROOT / "docs/deployment/production.md").read_text().partition("## API keys")[0].split("```sh", 1)
+        (ROOT / "docs/deployment/production.md").read_text().partition("## Without production")[0].split("```sh", 1)
     )
     (reader.folder / "flexiconnect.toml").write_text(FENCED.search(settings)[2])
     output = reader.follow("```sh" + commands)
