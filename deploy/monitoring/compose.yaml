@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prometheus beside the system:
-#   docker-compose -f deploy/compose.yaml -f deploy/monitoring/compose.yaml up -d        its page: http://127.0.0.1:9090
+#   make up OVERRIDE=deploy/monitoring/compose.yaml      its page: http://127.0.0.1:9090
 # Off loopback /metrics wants the administrator's token, so the front end is given it, too. Paths are seen from deploy/.
 services:
   prometheus:

@@ -14,6 +14,7 @@ from oathtool import totp_code
 from program import run_cli
 from test_openapi import check
 
+MAILBOX = {"FLEXI_MAIL_DELIVERY": "mailbox"}  # production refuses mail without it or an SMTP server
 ADMIN_TOKEN = "token-of-the-administrator"
 PASSWORD, OTHER_PASSWORD = "plum harbour lantern", "velvet orbit cabbage"
 LINK = re.compile(r"\S*link_[0-9a-f]{64}\S*")
@@ -61,7 +62,8 @@ def visit_fixture(make_instance, tmp_path):
     with contextlib.ExitStack() as stack:
 
         def start(ip=None, role=None, **settings):
-            server = start_ready(make_instance(settings=base | settings, role=role))
+            mailbox = {} if "MAIL_HOST" in settings else MAILBOX
+            server = start_ready(make_instance(settings=base | mailbox | settings, role=role))
             visitor = stack.enter_context(contextlib.closing(Visitor(server, ip)))
             visitor.server = server
             return visitor

@@ -135,6 +135,16 @@ def test_guesses_must_wait_whichever_way_they_go(own):
     assert "repeated failed logins: further attempts are delayed" in own.log()
 
 
+@pytest.mark.parametrize("own", [LOCKOUT | {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 10}], indirect=True)
+def test_simultaneous_logins_wait_their_turn_and_guesses_get_no_more_tries(own):
+    with own.client() as client, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        assert set(pool.map(lambda _: log_in(client).status_code, range(8))) == {202}
+        assert set(pool.map(lambda _: log_in(client, password="wrong").status_code, range(8))) == {401}
+    with own.at("/authenticate").client() as client:
+        metrics = client.get("/metrics").text
+    assert 'flexi_logins_total{result="failed"} 3' in metrics and 'flexi_logins_total{result="locked"} 5' in metrics
+
+
 @pytest.mark.parametrize("own", [LOCKOUT | {"FLEXI_AUTHENTICATION_LOCKOUT_FIRST_DELAY": "3s"}], indirect=True)
 def test_the_wait_ends_although_logins_are_refused_meanwhile(own):
     with own.client() as client:
@@ -398,7 +408,7 @@ def test_bad_users_are_refused_naming_the_field(client, accounts):
     envelope(client.put("/users/1", json={"email": "b@example.com"}), 200)
     envelope(client.put("/users/1", json={"email": EXAMPLE_USER["email"]}), 200)
     hush = "hush hush hush"
-    for field, body in [("email", {"email": "nobody"}), ("email", {"email": None}), ("first_name", {"first_name": "a\nb"}), ("last_name", {"last_name": "x" * 256}), ("active", {"active": 7}),
+    for field, body in [("email", {"email": "nobody"}), ("email", {"email": "bob@example,com"}), ("email", {"email": None}), ("first_name", {"first_name": "a\nb"}), ("last_name", {"last_name": "x" * 256}), ("active", {"active": 7}),
                         ("password", {"password": "short"}), ("password", {"password": "x" * 73}), ("password", {"password": "Password123"}), ("password", {"password": "ada@example.com"}),
                         ("role", {"role": "boss"})]:
         refused = envelope(client.post("/users", json={**ADA, "password": hush, **body}), 400)

@@ -11,7 +11,7 @@ import threading
 import urllib.parse
 
 import pytest
-from account_support import ADMIN_TOKEN, OTHER_PASSWORD, PASSWORD, Visitor, self_service_settings, start_ready
+from account_support import ADMIN_TOKEN, MAILBOX, OTHER_PASSWORD, PASSWORD, Visitor, self_service_settings, start_ready
 from account_support import totp_code
 from account_support import visit_fixture  # noqa: F401
 from conftest import ROOT, embedded_only, eventually
@@ -103,7 +103,7 @@ class Site:
         (folder / "admin.token").write_text(ADMIN_TOKEN)
         settings = {"FLEXI_ADMIN_TOKEN_FILE": folder / "admin.token", "FLEXI_AUTHENTICATION_APP_URL": self.url}
         if replicas > 1:
-            settings |= self_service_settings(folder) | {"DSN": request.getfixturevalue("pg_database").dsn}
+            settings |= self_service_settings(folder) | MAILBOX | {"DSN": request.getfixturevalue("pg_database").dsn}
         settings |= {"FLEXI_AUTHENTICATION_LINK_URL": f"{balancer.url}/account/link"} | more_settings(self.url)
         self.servers = [make_instance(settings=settings) for _ in range(replicas)]
         for server in self.servers:

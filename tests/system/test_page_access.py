@@ -73,6 +73,17 @@ def test_a_visitor_starts_at_the_sign_in_and_then_learns_that_no_mail_leaves(dri
     page.all(".sign-in details [type=submit]")[0].click()
     eventually(lambda: page.all(".view-flows") and not page.all(".sign-in"), "the start view opens")
     page.go("#/system")
-    eventually(lambda: page.text("system-problems").count("reach nobody") == 1, "it is a problem")
+    eventually(lambda: page.text("system-problems").count("mails are refused") == 1, "it is a problem")
+    page.driver.execute_script("sessionStorage.clear()")
+    page.leave()
+
+
+def test_the_printed_address_signs_in_and_leaves_no_token_in_the_history(driver, serve):
+    server = serve(FLEXI_PRODUCTION="")
+    token = (server.data_dir / "admin.token").read_text().strip()
+    page = Page(driver, server.page_url, server.url, at=f"#token={token}")
+    assert token not in page.driver.current_url
+    page.go("#/users")
+    eventually(lambda: "There are no keys" in "".join(page.texts(".keys")), "the keys show")
     page.driver.execute_script("sessionStorage.clear()")
     page.leave()

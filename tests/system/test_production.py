@@ -15,7 +15,8 @@ from test_manual import url_of
 TOKEN = "token-of-the-administrator"
 WITH_TOKEN = 'admin_token_file = "token"\n'
 PRODUCTION = "production = true\n" + WITH_TOKEN
-ALWAYS = "admin_token_always = true\n" + WITH_TOKEN
+OPEN = "production = false\n"
+ALWAYS = OPEN + "admin_token_always = true\n" + WITH_TOKEN
 ARCHIVE = ["file:out.jsonl"]
 TRUNCATE = {"action": "mirror", "mirror": {"op": "t", "source": {"schema": "public", "table": "invoices"}}}
 
@@ -50,10 +51,11 @@ def callers(folder, text):
 def test_database_changes_close_an_action(tmp_path, source, destination, closed):
     text = action(sources=source and [source], to=[destination])
     expected = ["local", "users", "keys", "administrators"] if closed else ["anyone"]
-    assert callers(tmp_path, text) == expected
-    assert callers(tmp_path, command(tmp_path, text, "print-config").stdout) == expected
+    assert callers(tmp_path, OPEN + text) == expected
+    assert callers(tmp_path, command(tmp_path, OPEN + text, "print-config").stdout) == expected
+    assert callers(tmp_path, command(tmp_path, text, "print-config").stdout) == ["local", "keys", "administrators"]
     assert "local" not in callers(tmp_path, ALWAYS + text)
-    assert callers(tmp_path, text + "protected = false") == ["anyone"]
+    assert callers(tmp_path, OPEN + text + "protected = false") == ["anyone"]
     assert callers(tmp_path, PRODUCTION + text + "protected = false") == ["keys", "administrators"]
 
 
@@ -162,7 +164,9 @@ def test_what_is_open_is_listed(serve, tmp_path):
     actions = action(hook="open", to=ARCHIVE) + action("secret", protected=True, to=["file:other"])
     listing = "without a credential: log, mail, orders, /hooks/orders (to require keys, set production"
     assert "open to" not in command(tmp_path, actions, "check-config").stdout
-    assert listing in command(tmp_path, '[grpc]\nlisten = "0.0.0.0:50001"\n' + actions, "check-config").stdout
+    public = '[grpc]\nlisten = "0.0.0.0:50001"\n' + actions
+    assert listing in command(tmp_path, OPEN + public, "check-config").stdout
+    assert "credential: /hooks/orders\n" in command(tmp_path, public, "check-config").stdout
     sources = action(
         "logs", ["syslog://0.0.0.0:5514", "syslog://127.0.0.1:5515", "otlp://0.0.0.0:4318?token=abc"], to=["log:"]
     )
@@ -198,7 +202,9 @@ def test_local_commands_take_the_token_from_the_settings(serve, tmp_path):
         (action(to=ARCHIVE) + "production = true", [], "move it above"),
         (action(to=ARCHIVE, callers=[]), [], "is empty"),
         ("production = true", ["--role", "broker"], "admin_token_file: is required"),
-        ('[broker.mail]\ncallers = ["keys"]', ["--role", "mail"], "admin_token_file: is required"),
+        (OPEN + '[broker.mail]\ncallers = ["keys"]', ["--role", "mail"], "admin_token_file: is required"),
+        ("", ["--role", "broker"], "admin_token_file: is required"),
+        (action(to=ARCHIVE, max_delayed_per_user=1), [], "users cannot delay a flow"),
     ],
 )
 def test_mistakes_in_the_settings(tmp_path, text, role, problem):

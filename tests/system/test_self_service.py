@@ -39,6 +39,7 @@ def server(request, tmp_path_factory):
         (folder / "actions.toml").write_text("".join(action(name, url=service.url, **RULES[name]) for name in RULES))
         settings = self_service_settings(folder) | {
             "FLEXI_CONFIG": folder / "actions.toml",
+            "FLEXI_MAIL_DELIVERY": "mailbox",
             "FLEXI_AUTHENTICATION_ADMINISTRATORS": ",".join(ADMINISTRATORS),
             "FLEXI_AUTHENTICATION_LOCKOUT_FREE_FAILURES": 3,
             "FLEXI_AUTHENTICATION_LOCKOUT_FIRST_DELAY": "10m",

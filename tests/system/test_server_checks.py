@@ -42,8 +42,13 @@ def test_reachable_servers_pass_and_get_no_tables(tmp_path, pg_database, log_dat
     assert not pg_database.server.run(pg_database.name, "SELECT 1 FROM pg_tables WHERE schemaname = 'public'")
 
 
-def test_production_without_smtp_warns(serve, tmp_path):
-    assert "mail-not-sent" in serve("production = true\n").log()
+def test_production_without_smtp_warns_and_refuses_mail(serve, tmp_path):
+    server = serve('production = true\n[broker.mail]\ncallers = ["anyone"]\n')
+    assert "mail-not-sent" in server.log()
+    mail = {"from": "me@example.com", "to": "you@example.com", "subject": "Hi", "message": "Hello"}
+    queued = server.post(mail, "mail", ack="accepted")
+    for answer in (server.post(mail, "mail"), queued, server.http.post("/send", json=mail)):
+        assert (answer.status_code, "set smtp.host" in answer.text) == (503, True), answer.text
     assert "[mail-not-sent]" in run_cli("check-config", cwd=tmp_path).stderr
     for settings in ({"MAIL_HOST": "127.0.0.1"}, {"FLEXI_MAIL_DELIVERY": "mailbox"}, {"FLEXI_PRODUCTION": "false"}):
         done = run_cli("check-config", settings=settings, cwd=tmp_path)

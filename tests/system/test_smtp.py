@@ -287,6 +287,17 @@ def test_a_server_without_starttls_gets_no_mail_in_the_clear(make_sending, smtp)
     assert smtp.all_taken() == []
 
 
+def test_a_password_for_another_host_is_sent_in_clear_only_on_request(make_sending, make_smtp):
+    server = make_smtp("--auth")
+    # Only libcurl knows that this name is on loopback.
+    login = {"MAIL_HOST": "relay.localhost", "MAIL_USERNAME": "user", "MAIL_PASSWORD": "secret"}
+    with make_sending(server.port, **login).start().client() as client:
+        assert "offers no STARTTLS" in envelope(handle(client), 503)["message"]
+    assert server.all_taken() == []
+    with make_sending(server.port, **login, MAIL_ENCRYPTION="none").start().client() as client:
+        envelope(handle(client), 202)
+
+
 # --- what it says where a mail does not arrive
 
 

@@ -184,6 +184,7 @@ def test_production_needs_a_key_and_offers_starttls(make_instance, tmp_path):
     administrator = {"Authorization": "Bearer " + "t" * 32}
     settings = {
         "FLEXI_PRODUCTION": "true",
+        "FLEXI_MAIL_DELIVERY": "mailbox",
         "FLEXI_ADMIN_TOKEN_FILE": tmp_path / "token",
         "FLEXI_BROKER_MAIL_CALLERS": "key:shop",
         "FLEXI_SMTP_SERVER_RELAY_NETWORKS": "127.0.0.1",

@@ -39,7 +39,8 @@ class Transcript:
         self.server = None
 
     def start(self):
-        self.server = Instance(self.folder, data_dir=self.folder / "flexiconnect-data", settings=self.variables).start()
+        settings = {"FLEXI_PRODUCTION": ""} | self.variables
+        self.server = Instance(self.folder, data_dir=self.folder / "flexiconnect-data", settings=settings).start()
         # With FLEXI_URL, commands would not read admin_token_file.
         self.variables["FLEXI_HTTP_LISTEN"] = self.replacements["localhost:8080"] = f"127.0.0.1:{self.server.port}"
 

@@ -264,7 +264,8 @@ class Running {
     auto* queue = storage_.queue ? storage_.queue.get() : storage_.delays.get();
     if (!queue) return core::ok();
     FLEXI_TRY(queue->each_delayed_by_users([this](std::string action, std::string caller, core::Timestamp due) {
-      delay_quota_.reserve({std::move(action), std::move(caller), due}, std::numeric_limits<std::int64_t>::max());
+      if (const auto* rule = actions_.policy().find(action); rule && rule->max_delayed_per_user > 0)
+        delay_quota_.reserve({std::move(action), std::move(caller), due}, std::numeric_limits<std::int64_t>::max());
     }));
     auto* delayed = queueing_.delayed();
     if (!delayed) return core::ok();

@@ -57,6 +57,14 @@ TEST(SmtpOptions, TakesAPortBehindTheHost) {
   EXPECT_EQ(read({{"MAIL_HELO", "shop.example.com"}}).helo_name, "shop.example.com");
 }
 
+TEST(SmtpOptions, APasswordLeavesTheMachineEncryptedUnlessNoneIsWritten) {
+  EXPECT_EQ((SmtpOptions{.host = "127.example.com", .password = "p"}).effective_encryption(), "tls");
+  EXPECT_EQ((SmtpOptions{.host = "a.example", .port = 465, .password = "p"}).effective_encryption(), "ssl");
+  EXPECT_EQ((SmtpOptions{.host = "a.example", .password = "p", .encryption = "none"}).effective_encryption(), "none");
+  EXPECT_EQ((SmtpOptions{.host = "::1", .password = "p"}).effective_encryption(), "none");
+  EXPECT_EQ((SmtpOptions{.host = "mailhog"}).effective_encryption(), "none");
+}
+
 TEST(SmtpOptions, TakesTheContractsEnvironment) {
   SmtpOptions options;
   runtime::ConfigSources sources;

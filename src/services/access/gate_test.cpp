@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "runtime/async/shards.hpp"
+#include "services/access/due_check.hpp"
 
 namespace flexi::services::access {
 namespace {
@@ -40,6 +41,7 @@ struct TokenGateTest : testing::Test {
   DelayQuota delays;
   Gate gate{inner, [this]() -> const Policy& { return policy; }, credentials, refusals, delays};
   bool has_idempotency_key = false;
+  core::Timestamp deliver_at{};
 
   core::Result<core::Reply> call(std::string action, std::string bearer, std::string caller = "") {
     core::Request request;
@@ -49,10 +51,20 @@ struct TokenGateTest : testing::Test {
     core::CallContext context;
     context.bearer = std::move(bearer);
     context.caller = std::move(caller);
+    request.deliver_at = deliver_at;
+    return run(gate, std::move(request), std::move(context));
+  }
+
+  core::Result<core::Reply> release(std::string hops) {
+    DueCheck due{inner, [this]() -> const Policy& { return policy; }, credentials, DueCheck::Delayed::marked};
+    return run(due, {.id = {}, .action = "resize", .payload = core::Json{}}, {.caller = "user:7:a@b staff", .hops = std::move(hops)});
+  }
+
+  core::Result<core::Reply> run(core::Handler& handler, core::Request request, core::CallContext context) {
     core::Result<core::Reply> result = core::internal("not run");
-    shards.run([](Gate& g, core::Request r, core::CallContext c, core::Result<core::Reply>& out) -> core::awaitable<void> {
+    shards.run([](core::Handler& g, core::Request r, core::CallContext c, core::Result<core::Reply>& out) -> core::awaitable<void> {
       out = co_await g.handle(std::move(r), std::move(c));
-    }(gate, std::move(request), std::move(context), result));
+    }(handler, std::move(request), std::move(context), result));
     return result;
   }
 };
@@ -136,6 +148,40 @@ TEST_F(TokenGateTest, ARevokedKeyStaysRefused) {
   accounts.data = core::unauthenticated("revoked");
   now += Credentials::kKeyLifetime / 2;
   for (auto action : {"resize", "resize", "log"}) EXPECT_EQ(call(action, "fxk_1").error().kind, ErrorKind::unauthenticated);
+}
+
+TEST_F(TokenGateTest, ADelayedRequestKeepsItsStoredMark) {
+  deliver_at = std::chrono::system_clock::now() + std::chrono::hours(1);
+  accounts.data = std::string(R"({"name":"shop","actions":["resize"]})");
+  EXPECT_TRUE(call("resize", "fxk_1"));
+  EXPECT_EQ(inner.contexts.at(0).hops, "delayed@-1");
+  policy.rules["resize"] = {.local = true, .keys = true};
+  accounts.data = std::string(R"({"id":7,"email":"a@b"})");
+  EXPECT_EQ(release("delayed@-1 broker@5").error().kind, ErrorKind::permission_denied);
+  EXPECT_TRUE(release("delayed-locally@-1 broker@5"));
+  EXPECT_EQ(inner.contexts.back().hops, "broker@5");
+}
+
+TEST_F(TokenGateTest, ADueRequestWaitsWhileItsCallerCannotBeChecked) {
+  // The last is what an authentication service of 0.6.0 answers.
+  for (const auto& error : {core::deadline_exceeded("late"), core::unauthenticated("no"), core::unimplemented("no")}) {
+    accounts.data = error;
+    EXPECT_TRUE(core::is_untaken(release("delayed@-1 broker@5").error())) << error.message;
+  }
+  EXPECT_TRUE(inner.requests.empty());
+  EXPECT_TRUE(release("broker@5")) << "it was not delayed";
+}
+
+TEST(DelayQuota, ARequestCountsUntilItIsDue) {
+  const core::Timestamp now{std::chrono::hours(1)}, due{std::chrono::hours(2)}, later{std::chrono::hours(3)};
+  DelayQuota quota;
+  EXPECT_TRUE(quota.reserve({"remind", "user:7:a@b", due}, 1, now));
+  EXPECT_FALSE(quota.reserve({"remind", "user:7:new@b staff", later}, 1, now));
+  EXPECT_TRUE(quota.reserve({"remind", "user:8:c@b", later}, 1, now));
+  EXPECT_TRUE(quota.reserve({"remind", "user:7:a@b", later}, 1, due));
+  quota.release({"remind", "user:7:a@b", later});
+  EXPECT_TRUE(quota.reserve({"remind", "user:7:a@b", later}, 1, due));
+  EXPECT_FALSE(quota.reserve({"remind", "user:8:c@b", later}, 1, due));
 }
 
 }  // namespace
