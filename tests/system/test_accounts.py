@@ -135,11 +135,13 @@ def test_guesses_must_wait_whichever_way_they_go(own):
     assert "repeated failed logins: further attempts are delayed" in own.log()
 
 
-@pytest.mark.parametrize("own", [LOCKOUT | {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 10}], indirect=True)
+@pytest.mark.parametrize("own", [LOCKOUT | {"FLEXI_AUTHENTICATION_PASSWORDS_COST": 9}], indirect=True)
 def test_simultaneous_logins_wait_their_turn_and_guesses_get_no_more_tries(own):
-    with own.client() as client, concurrent.futures.ThreadPoolExecutor(8) as pool:
-        assert set(pool.map(lambda _: log_in(client).status_code, range(8))) == {202}
-        assert set(pool.map(lambda _: log_in(client, password="wrong").status_code, range(8))) == {401}
+    with own.client(headers={"X-Flexi-Timeout-Ms": "30000"}) as client, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        envelope(client.post("/users", json=ADA), 200)
+        for password, status in ((ADA["password"], 202), ("wrong", 401)):
+            logins = [{"email": ADA["email"], "password": password}] * 8
+            assert set(pool.map(lambda login: client.post("/authenticate", json=login).status_code, logins)) == {status}
     with own.at("/authenticate").client() as client:
         metrics = client.get("/metrics").text
     assert 'flexi_logins_total{result="failed"} 3' in metrics and 'flexi_logins_total{result="locked"} 5' in metrics

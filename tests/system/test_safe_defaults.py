@@ -41,7 +41,7 @@ def test_only_a_direct_caller_needs_no_key(serve: Serve) -> None:
             assert server.http.post(path, json=body, headers=headers).is_success, (path, headers)
     for via in ("http", "grpc", "rpc", "ws", "amqp"):
         envelope(server.post(MAIL, "mail", via=via), 202)
-    for origin, kind in (("http://localhost:3000", "ok"), ("https://shop.example", "unauthenticated")):
+    for origin, kind in ((None, "ok"), ("https://shop.example", "unauthenticated")):
         with contextlib.closing(websocket.create_connection(f"ws://{address(server, 'ws')}", origin=origin)) as page:
             page.send(json_rpc_call("mail", MAIL, None))
             assert json_rpc_kind(page.recv()) == kind

@@ -139,8 +139,9 @@ runtime::Problems access_warnings(const Settings& settings) {
   if (settings.is_development() || !role.broker) return warnings;
   for (const auto& [name, action] : settings.actions)
     if (action.protected_is_set && !action.is_protected && action.callers.empty())
-      warnings.push_back({"actions." + name + ".protected",
-                          R"(is false, which opens nothing unless production is false: remove it, or set callers = ["anyone"])"});
+      warnings.push_back(
+          {"actions." + name + ".protected",
+           R"(is false, which opens nothing unless production is false: remove it, or set callers = ["anyone"])"});
   return warnings;
 }
 

@@ -57,7 +57,8 @@ core::Result<std::string> GeneratedToken::announce(std::string endpoint) const {
   std::error_code failure;
   fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write, failure);
   out << endpoint << '\n' << std::flush;
-  if (!out || failure) return core::unavailable(fmt::format("{} cannot be written, so commands need --token-file", file));
+  if (!out || failure)
+    return core::unavailable(fmt::format("{} cannot be written, so commands need --token-file", file));
   return endpoint;
 }
 

@@ -39,6 +39,7 @@
 #include "apps/server/ways.hpp"
 #include "core/account_actions.hpp"
 #include "core/diagnostics.hpp"
+#include "queues/embedded/delayed_requests.hpp"
 #include "runtime/net/address.hpp"
 #include "runtime/net/listen.hpp"
 #include "runtime/service_manager.hpp"
@@ -261,12 +262,12 @@ class Running {
   }
   /// Counts the users' delayed requests again, and starts to release those that wait before RabbitMQ.
   Result<void> resume_delayed() {
-    auto* queue = storage_.queue ? storage_.queue.get() : storage_.delays.get();
-    if (!queue) return core::ok();
-    FLEXI_TRY(queue->each_delayed_by_users([this](std::string action, std::string caller, core::Timestamp due) {
+    if (!storage_.queue && !storage_.delays) return core::ok();
+    const auto count = [this](std::string action, std::string caller, core::Timestamp due) {
       if (const auto* rule = actions_.policy().find(action); rule && rule->max_delayed_per_user > 0)
         delay_quota_.reserve({std::move(action), std::move(caller), due}, std::numeric_limits<std::int64_t>::max());
-    }));
+    };
+    FLEXI_TRY(queues::embedded::each_delayed_by_users(*storage_.database, count));
     auto* delayed = queueing_.delayed();
     if (!delayed) return core::ok();
     return delayed->start(due_check_.emplace(delayed->release(), policy(), *credentials_, services::access::DueCheck::Delayed::all));

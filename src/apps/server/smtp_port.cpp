@@ -108,7 +108,8 @@ class SmtpPort final : public core::Server, public drivers::smtp::Submitter {
     const bool is_open = rule().admits_anonymous(runtime::net::is_loopback(client.address));
     if (is_open && (delivery_ != Delivery::relay || may_relay(client))) return core::ok();
     if (client.password) return core::unauthenticated("the password must be an API key");
-    if (!is_open) return rule().with_remedy(core::unauthenticated("mail requires AUTH, with an API key as the password"));
+    if (!is_open)
+      return rule().with_remedy(core::unauthenticated("mail requires AUTH, with an API key as the password"));
     return core::unauthenticated(std::string(core::kRelayDenied));
   }
 

@@ -8,8 +8,6 @@
 #include "core/hops.hpp"
 #include "core/key_store.hpp"
 #include "core/timestamp.hpp"
-#include "runtime/net/address.hpp"
-#include "runtime/url/url_parts.hpp"
 
 namespace flexi::drivers::wire {
 
@@ -217,7 +215,7 @@ Result<Admitted> admit(const Claims& claims, const House& house, const Now& now)
   FLEXI_TRY(read_delay(claims, now, out));
   out.own_call = by_a_broker && !house.peers && claims.peer_id.data();
   out.context.trace = claims.trace;
-  out.context.from_this_machine = claims.from == From::here || claims.from == From::local_page;
+  out.context.from_this_machine = claims.from == From::here;
   out.context.preauthorized = is_ours && claims.peer_id.data();
   out.context.deadline = deadline_of(claims, house, now);
   if (out.context.deadline <= now.steady)
@@ -246,15 +244,6 @@ std::string id_of_refused(const Claims& claims, const House& house) {
   const auto caller = !named && is_secret(claims.bearer, house.admin_token) ? kAdministrator : std::string_view();
   auto id = core::MessageId::from_key(named ? claims.peer_id : claims.key, caller);
   return (id ? id.value() : core::MessageId::generate()).str();
-}
-
-bool is_loopback_origin(std::string_view origin) {
-  if (!origin.starts_with("http://") && !origin.starts_with("https://")) return false;
-  const auto host = runtime::split_host_port(runtime::split_url(origin).authority).host;
-  if (host == "localhost" || host.ends_with(".localhost")) return true;
-  boost::system::error_code invalid;
-  const auto address = boost::asio::ip::make_address(std::string(host), invalid);
-  return !invalid && runtime::net::is_loopback(address);
 }
 
 std::string_view bearer_of(std::string_view authorization) {

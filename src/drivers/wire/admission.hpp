@@ -30,10 +30,9 @@ struct Handlers {
 
 /// Where a call comes from, as its transport judges it.
 enum class From {
-  here,        ///< this machine, which administers without a token unless House::token_always
-  local_page,  ///< a page of another loopback origin: on this machine for calls, but not for administration
-  elsewhere,   ///< another machine, or whoever can't be told from one
-  queue,       ///< a queue, which has kept the message
+  here,       ///< this machine, which administers without a token
+  elsewhere,  ///< another machine, or whoever can't be told from one
+  queue,      ///< a queue, which has kept the message
 };
 
 /// What a wire calls the words of a caller, for errors.
@@ -107,9 +106,6 @@ core::Result<Admitted> admit(const Claims& claims, const House& house, const Now
 core::Result<void> check_administrator(const Claims& claims, const House& house);
 /// Under which id a message is refused that was not understood: the caller's own where it is one, else a new one.
 std::string id_of_refused(const Claims& claims, const House& house);
-
-/// Whether a browser's Origin header names a page that this machine serves. Source: RFC 6761 section 6.3
-bool is_loopback_origin(std::string_view origin);
 
 /// What stands behind "Bearer"; data() is null where nothing does. Source: RFC 9110 section 11.1, a scheme has no case
 std::string_view bearer_of(std::string_view authorization);

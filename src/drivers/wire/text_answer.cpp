@@ -7,7 +7,6 @@
 #include <array>
 #include <string>
 
-#include "runtime/text/base64.hpp"
 #include "runtime/text/json.hpp"
 #include "runtime/text/unicode.hpp"
 
@@ -47,31 +46,16 @@ bool reports_error(std::string_view text) {
 
 }  // namespace
 
-core::Result<core::Reply> read_text_answer(std::string_view body, std::string_view content_type) {
+core::Result<core::Reply> read_text_answer(std::string_view body) {
   if (is_html_document(body) || reports_error(body)) {
     constexpr std::size_t kLoggedBytes = 200;
     auto error = core::internal(std::string(kTextAnswer), std::string(body.substr(0, kLoggedBytes)));
     error.sent = core::Sent::maybe;
     return error;
   }
-  if (!simdjson::validate_utf8(body)) return binary_answer(body, content_type);
-  return core::Reply{
-      .message = "done", .data = runtime::JsonWriter().value(body).take(), .remarks = std::string(kTextAnswer)};
-}
-
-bool is_binary_type(std::string_view content_type, std::string_view body) {
-  constexpr std::array<std::string_view, 6> kTextEndings{"json", "/xml", "+xml", "yaml", "javascript", "urlencoded"};
-  const auto type = runtime::without_case(content_type.substr(0, content_type.find_first_of("; ")));
-  // Servers also send this one if the program has named no type.
-  if (type == "application/octet-stream") return !simdjson::validate_utf8(body) || body.contains('\0');
-  const auto ends_type = [&type](std::string_view ending) { return type.ends_with(ending); };
-  return type.contains('/') && !type.starts_with("text/") && std::ranges::none_of(kTextEndings, ends_type);
-}
-
-core::Reply binary_answer(std::string_view body, std::string_view content_type) {
-  runtime::JsonWriter json;
-  json.begin_object().field("content_type", content_type).field("base64", runtime::base64_encode(body));
-  return {.message = "done", .data = json.end_object().take(), .remarks = std::string(kTextAnswer)};
+  core::Reply reply{.message = "done", .remarks = std::string(kTextAnswer)};
+  if (simdjson::validate_utf8(body)) reply.data = runtime::JsonWriter().value(body).take();
+  return reply;
 }
 
 }  // namespace flexi::drivers::wire

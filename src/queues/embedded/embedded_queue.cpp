@@ -267,19 +267,6 @@ core::awaitable<Result<std::vector<Overdue>>> EmbeddedQueue::overdue(std::chrono
   co_return co_await impl_->database.read([before](Connection& c) { return QueueTable::overdue(c, before); }, std::move(context));
 }
 
-Result<void> EmbeddedQueue::each_delayed_by_users(const std::function<void(std::string, std::string, core::Timestamp)>& visit) {
-  return impl_->database.write_now([&visit](Connection& c) -> Result<void> {
-    auto rows = c.use("SELECT action, caller, due_at FROM queue_messages INDEXED BY queue_due "
-                      "WHERE due_at > 0 AND due_at < ?1 AND attempts = 0 AND (caller = '' OR caller LIKE 'user:%')");
-    rows.bind(1, kBeingHandled);
-    for (;;) {
-      FLEXI_TRY(const bool has_row, rows.step());
-      if (!has_row) return core::ok();
-      visit(rows.text(0), rows.text(1), core::from_unix_micros(rows.integer(2)));
-    }
-  });
-}
-
 core::awaitable<Result<Ledger>> EmbeddedQueue::ledger(core::CallContext context) {
   co_return co_await impl_->database.read([](Connection& c) { return QueueTable::ledger(c); }, std::move(context));
 }

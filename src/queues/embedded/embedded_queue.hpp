@@ -79,8 +79,6 @@ class EmbeddedQueue final : public core::Transport, public core::DeadLetters, pu
   core::awaitable<core::Result<std::vector<core::Doubt>>> doubts(unsigned limit, core::CallContext context) override;
   core::awaitable<core::Result<void>> resolve(core::Doubt doubt, bool stored, core::CallContext context) override;
 
-  /// Visits the messages without a key's or the administrator's name that wait for the time that their caller chose. Blocks; for the start-up.
-  core::Result<void> each_delayed_by_users(const std::function<void(std::string action, std::string caller, core::Timestamp due)>& visit);
   /// How often, and when, messages of an action are tried again, where that is not as for all. Any thread.
   void try_again_as(std::map<std::string, QueueOptions, std::less<>> of_actions);
   /// For Database::set_idle_work: forgets some old ids. @return whether more may be left

@@ -141,17 +141,16 @@ Gate::Answer Gate::admit(Request&& request, CallContext&& context, bool is_trust
       (policy.mode == Mode::development || (policy.mode == Mode::unset && context.from_this_machine));
   if (is_trusted || is_developer) return forward(std::move(request), std::move(context));
   if (rule.max_delayed_per_user == 0)
-    return refuse_quietly(core::permission_denied(
-        fmt::format("only keys and administrators may delay {}, because it has no max_delayed_per_user",
-                    request.action)));
+    return refuse_quietly(core::permission_denied(fmt::format(
+        "only keys and administrators may delay {}, because it has no max_delayed_per_user", request.action)));
   return delay_within_quota(std::move(request), std::move(context), rule.max_delayed_per_user);
 }
 
 Gate::Answer Gate::delay_within_quota(Request request, CallContext context, std::int64_t limit) {
   const DelayQuota::Delayed delayed{.action = request.action, .caller = context.caller, .due = request.deliver_at};
   if (!delays_.reserve(delayed, limit))
-    co_return core::overloaded(
-        fmt::format("this caller already has {} delayed requests of {}: wait until one is due", limit, request.action));
+    co_return core::overloaded(fmt::format("this caller already has {} delayed requests of {}: wait until one is due",
+                                           limit, request.action));
   auto reply = co_await inner_.handle(std::move(request), std::move(context));
   if (reply ? reply.value().duplicate : reply.error().sent == core::Sent::no) delays_.release(delayed);
   co_return reply;

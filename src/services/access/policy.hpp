@@ -37,7 +37,7 @@ struct Rule {
   core::UserRoles roles{};             ///< users who have any of them
   bool administrators = true;
   std::int64_t max_delayed_per_user = 0;  ///< 0: users may not delay
-  bool awaits_choice = false;  ///< it is closed to other machines only because `production` is not set
+  bool awaits_choice = false;             ///< it is closed to other machines only because `production` is not set
 
   /// Reads the setting `callers`.
   /// @return invalid_argument that names the valid entries

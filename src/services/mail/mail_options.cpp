@@ -6,7 +6,7 @@ namespace flexi::services::mail {
 using namespace std::chrono_literals;
 
 void MailOptions::describe(runtime::OptionVisitor& v) {
-  v.field("delivery", delivery, "mailbox catches mails, smtp sends them; auto sends them if smtp.host (MAIL_HOST) is set, and otherwise catches them, or in production refuses them", {.never_empty = true, .one_of = "auto, mailbox, smtp", .audience = runtime::kEveryday});
+  v.field("delivery", delivery, "mailbox catches mails, smtp sends them; auto sends them if smtp.host (MAIL_HOST) is set", {.never_empty = true, .one_of = "auto, mailbox, smtp", .audience = runtime::kEveryday});
   v.field("claim_grace", claim_grace, "If a process dies while sending a mail, another may send it after this time plus 30 s (or smtp.timeout, if shorter)", {.least = 100ms, .most = 1h});
   v.field("from_address", from_address, "Default sender; empty: noreply@ and mail.domain", {.also_env = "FROM_ADDRESS", .audience = runtime::kEveryday});
   v.field("from_name", from_name, "Display name of that sender", {.also_env = "FROM_NAME", .audience = runtime::kEveryday});

@@ -12,9 +12,11 @@
 #include "drivers/wire/json_codec.hpp"
 #include "drivers/wire/service_answer.hpp"
 #include "drivers/wire/text_answer.hpp"
-#include "runtime/text/json.hpp"
-#include "runtime/url/percent_coding.hpp"
+#include "runtime/text/base64.hpp"
 #include "runtime/text/gzip.hpp"
+#include "runtime/text/json.hpp"
+#include "runtime/text/unicode.hpp"
+#include "runtime/url/percent_coding.hpp"
 #include "transports/driver_names.hpp"
 #include "transports/http/response.hpp"
 #include "transports/http/routes.hpp"
@@ -116,6 +118,22 @@ core::Error read_failure(const bhttp::response<bhttp::string_body>& message, con
 
 bool is_blank(std::string_view text) { return text.find_first_not_of(" \t\r\n") == text.npos; }
 
+/// Whether the type names a format of bytes, such as a PDF or an image, which must not be decoded as text.
+bool is_binary_type(std::string_view content_type, std::string_view body) {
+  constexpr std::string_view kTextEndings[] = {"json", "/xml", "+xml", "yaml", "javascript", "urlencoded"};
+  const auto type = runtime::without_case(content_type.substr(0, content_type.find_first_of("; ")));
+  // Servers also send this one if the program has named no type.
+  if (type == "application/octet-stream") return !runtime::is_utf8(body) || body.contains('\0');
+  const auto ends_type = [&type](std::string_view ending) { return type.ends_with(ending); };
+  return type.contains('/') && !type.starts_with("text/") && std::ranges::none_of(kTextEndings, ends_type);
+}
+
+core::Reply binary_answer(std::string_view body, std::string_view content_type) {
+  runtime::JsonWriter json;
+  json.begin_object().field("content_type", content_type).field("base64", runtime::base64_encode(body));
+  return {.message = "done", .data = json.end_object().take(), .remarks = std::string(drivers::wire::kTextAnswer)};
+}
+
 core::Error undecodable_answer(const core::Error& cause) {
   auto error = core::internal("the service's answer cannot be decoded", cause.message);
   error.sent = core::Sent::maybe;
@@ -127,14 +145,16 @@ core::Error undecodable_answer(const core::Error& cause) {
 core::Result<core::Reply> read_other_answer(const bhttp::response<bhttp::string_body>& message, const core::Result<std::string_view>& text, std::size_t max_bytes) {
   const auto type = text_of(message[bhttp::field::content_type]), encoding = text_of(message[bhttp::field::content_encoding]);
   const bool is_packed = !encoding.empty() && encoding != "identity";
-  if (drivers::wire::is_binary_type(type, is_packed && text ? text.value() : std::string_view(message.body()))) {
-    if (!is_packed) return drivers::wire::binary_answer(message.body(), type);
+  if (is_binary_type(type, is_packed && text ? text.value() : std::string_view(message.body()))) {
+    if (!is_packed) return binary_answer(message.body(), type);
     const auto bytes = runtime::gunzip(message.body(), max_bytes);
     if (!bytes) return undecodable_answer(bytes.error());
-    return drivers::wire::binary_answer(bytes.value(), type);
+    return binary_answer(bytes.value(), type);
   }
   if (!text) return undecodable_answer(text.error());  // it may say "error":true
-  return drivers::wire::read_text_answer(text.value(), type);
+  FLEXI_TRY(auto reply, drivers::wire::read_text_answer(text.value()));
+  if (reply.data.empty()) return binary_answer(text.value(), type);  // in an unknown charset
+  return reply;
 }
 
 }  // namespace

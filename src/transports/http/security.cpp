@@ -34,6 +34,12 @@ bool is_embedded_by_another_site(const Asker& asker) {
   return asker.origin.empty() && same_text(asker.fetch_site, "cross-site") && !same_text(asker.fetch_mode, "navigate");
 }
 
+/// Source: RFC 6761 section 6.3
+bool is_loopback_origin(std::string_view origin) {
+  const auto host = runtime::split_host_port(authority_of(origin)).host;
+  return is_web_origin(origin) && (is_loopback_name(host) || host.ends_with(".localhost"));
+}
+
 bool is_direct(const Asker& asker) { return !asker.forwarded && runtime::net::is_loopback(asker.peer); }
 
 bool is_own_name(const AdminRules& rules, std::string_view host) {
@@ -69,8 +75,8 @@ core::Result<From> judge(const AdminRules& rules, const House& house, const Aske
 From judge_call(const AdminRules& rules, const Asker& asker) {
   if (!is_direct(asker) || !is_own_name(rules, runtime::split_host_port(asker.host).host)) return From::elsewhere;
   if (is_embedded_by_another_site(asker)) return From::elsewhere;
-  if (asker.origin.empty() || may_administer_from(rules, asker.origin, asker.host)) return From::here;
-  return drivers::wire::is_loopback_origin(asker.origin) ? From::local_page : From::elsewhere;
+  const bool is_foreign = !asker.origin.empty() && !is_loopback_origin(asker.origin) && !may_administer_from(rules, asker.origin, asker.host);
+  return is_foreign ? From::elsewhere : From::here;
 }
 
 std::string cors_headers(const AdminRules& rules, Target target, const Head& head) {

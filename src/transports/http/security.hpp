@@ -45,7 +45,7 @@ struct AdminRules {
 /// @return permission_denied, or unauthenticated where a token would help
 core::Result<From> judge(const AdminRules& rules, const House& house, const Asker& asker);
 
-/// From where is any other action called? A proxy, a rebound DNS name and the page of a foreign origin are elsewhere.
+/// From where is any other action called? A proxy, a rebound DNS name and the page of a foreign origin are elsewhere; a page on loopback is not.
 From judge_call(const AdminRules& rules, const Asker& asker);
 
 /// Whether contract calls may answer this origin: any http or https one.

@@ -39,13 +39,12 @@ bool is_own_origin(std::string_view origin, std::string_view host) {
 /// Programs on this machine administer without a token; a browser's page may be anybody's, and so may what a proxy
 /// hands on.
 From judge(const http::request<http::empty_body>& request, const asio::ip::address& peer) {
+  if (request.find(http::field::origin) != request.end() &&
+      !is_own_origin(view(request[http::field::origin]), view(request[http::field::host])))
+    return From::elsewhere;
   for (const char* sign : {"Forwarded", "Via", "X-Real-IP", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"})
     if (request.find(sign) != request.end()) return From::elsewhere;
-  if (!runtime::net::is_loopback(peer)) return From::elsewhere;
-  if (request.find(http::field::origin) == request.end()) return From::here;
-  const auto origin = view(request[http::field::origin]);
-  if (is_own_origin(origin, view(request[http::field::host]))) return From::here;
-  return drivers::wire::is_loopback_origin(origin) ? From::local_page : From::elsewhere;
+  return runtime::net::is_loopback(peer) ? From::here : From::elsewhere;
 }
 
 }  // namespace
