@@ -137,11 +137,14 @@ runtime::Problems access_warnings(const Settings& settings) {
         {"example_user",
          "is yes, so other machines can log in as admin@example.com with the example password until you change it"});
   if (settings.is_development() || !role.broker) return warnings;
-  for (const auto& [name, action] : settings.actions)
-    if (action.protected_is_set && !action.is_protected && action.callers.empty())
+  for (const auto& [name, action] : settings.actions) {
+    // For other actions, false is only the default, which print-config writes.
+    const bool was_meant = settings.production || action.carries_changes || !action.hook_secret_file.empty();
+    if (was_meant && action.protected_is_set && !action.is_protected && action.callers.empty())
       warnings.push_back(
           {"actions." + name + ".protected",
            R"(is false, which opens nothing unless production is false: remove it, or set callers = ["anyone"])"});
+  }
   return warnings;
 }
 
