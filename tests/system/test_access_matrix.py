@@ -115,7 +115,9 @@ class Deployment:
         self.system = (
             Services(Instance, folder, self.places, settings)
             if separate
-            else Instance(folder, settings=settings | {"AMQP_URI": self.places.amqp_url, "FLEXI_MAIL_DELIVERY": "mailbox"})
+            else Instance(
+                folder, settings=settings | {"AMQP_URI": self.places.amqp_url, "FLEXI_MAIL_DELIVERY": "mailbox"}
+            )
         )
         self.broker = self.system.at("/handle")
         self.broker.settings |= {"FLEXI_NATS_LISTEN": self.nats}

@@ -131,7 +131,11 @@ def test_the_content_is_as_protected_as_before(http):
 
 def test_in_production_mailhogs_clients_give_a_key_as_their_password(make_instance, tmp_path):
     (tmp_path / "token").write_text("t" * 32)
-    settings = {"FLEXI_PRODUCTION": "true", "FLEXI_MAIL_DELIVERY": "mailbox", "FLEXI_ADMIN_TOKEN_FILE": tmp_path / "token"}
+    settings = {
+        "FLEXI_PRODUCTION": "true",
+        "FLEXI_MAIL_DELIVERY": "mailbox",
+        "FLEXI_ADMIN_TOKEN_FILE": tmp_path / "token",
+    }
     with make_instance(settings=settings).start().client() as http:
         http.headers["Authorization"] = "Bearer " + "t" * 32
         searcher, lister = make_key(http, "searcher", "mails.search"), make_key(http, "lister", "mails.list")
