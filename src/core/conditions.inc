@@ -243,8 +243,8 @@ FLEXI_CONDITION("lookup-replaces-field", warning, per_problem,
   "A `lookup` step overwrites a field of the message.",
   "To keep both, write `as $.name`.")
 FLEXI_CONDITION("mail-not-sent", warning, per_problem,
-  "A production server has no SMTP server. It answers that a mail was sent, but keeps it in the built-in mailbox.",
-  "Set `smtp.host`. If you send no mail, set `mail.delivery` to `mailbox`.")
+  "A production server has no SMTP server. It refuses mails.",
+  "Set `smtp.host`. To keep mails in the built-in mailbox, or if you send none, set `mail.delivery` to `mailbox`.")
 FLEXI_CONDITION("mapping-unavailable", warning, per_subject,
   "The mapping of a search index cannot be read or extended, so the server guesses the types of new fields.",
   "Grant these rights, or add `mapping=server`.")
