@@ -22,17 +22,6 @@ Result<void> refuse_hazards(std::span<const tables::Hazard> hazards, const SyncO
   return core::conflict(hazards.front().problem + ". " + hazards.front().choice + " add --force");
 }
 
-/// Another partition may have added them to the table already.
-Names arrived_columns(const tables::SyncState& last, const tables::Comparison& comparison) {
-  Names arrived;
-  if (last.columns.empty()) return arrived;
-  for (const auto& name : comparison.columns) {
-    const bool was_filled = tables::has_name(last.columns, name) && !tables::has_name(last.missing, name);
-    if (!was_filled && !tables::has_name(comparison.absent_columns, name)) arrived.push_back(name);
-  }
-  return arrived;
-}
-
 /// A column that the source has lost is reported once.
 Result<void> decide_columns(const ComparedTable& table, Decision& decision) {
   const auto& comparison = table.comparison;
@@ -43,7 +32,6 @@ Result<void> decide_columns(const ComparedTable& table, Decision& decision) {
     if (was_missing || is_missing) decision.state.missing.push_back(name);
     if (!was_missing && is_missing) decision.changes.missing.push_back(name);
   }
-  decision.changes.arrived = arrived_columns(table.run.survey.state, comparison);
   return check_drift(decision.changes, table.options);
 }
 

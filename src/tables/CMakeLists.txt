@@ -49,6 +49,5 @@ flexi_library(flexi_cut_over
           cut_over/object_check.cpp
   LINKS flexi_table_structure)
 flexi_test(table_sync_test SOURCES partition_test.cpp read/changed_rows_test.cpp read/snapshot_source_test.cpp sync/row_matcher_test.cpp sync/triggers_test.cpp sync/unchanged_rows_test.cpp sync/unmatched_rows_test.cpp LINKS flexi_table_sync)
-find_package(fmt CONFIG REQUIRED)
-flexi_library(flexi_table_masks SOURCES masks/leaks.cpp LINKS flexi_tables PRIVATE_LINKS fmt::fmt)
+flexi_library(flexi_table_masks SOURCES masks/leaks.cpp LINKS flexi_tables)
 flexi_test(table_masks_test SOURCES masks/leaks_test.cpp LINKS flexi_table_masks)

@@ -73,7 +73,6 @@ struct SyncChanges {
   bool is_created = false;
   Names key{};
   Names added{}, widened{}, missing{};  ///< columns
-  Names arrived{};                      ///< columns that the last run of this table or partition did not fill
   Names remarks{};
   Names made_text{};  ///< further ones for SyncState::made_text
 

@@ -59,7 +59,7 @@ def kinds(value):
 
 
 def settings_file():
-    return program.run_cli("print-config").stdout
+    return program.run_cli("print-config", settings={"FLEXI_PRODUCTION": "false"}).stdout
 
 
 def settings():

@@ -138,7 +138,7 @@ class TestResume:
             assert sync(synced, "shop.db", destination, FOLLOW[1]).counts == (0, 0, 0, 3)
 
     def test_a_table_keeps_purged_rows_when_its_source_gains_a_column(self, synced):
-        sql(synced / "shop.db", "DELETE FROM orders WHERE id = 1; ALTER TABLE orders ADD note text")
+        sql(synced / "shop.db", "DELETE FROM orders WHERE id = 1; ALTER TABLE orders ADD note int")
         for destination in databases():
             assert "--force" in refusal(synced, "shop.db", destination, *FOLLOW, "--mask=orders.total=NULL")
             assert sync(synced, "shop.db", destination, *FOLLOW).counts == (0, 0, 0, 2)

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_package(fmt CONFIG REQUIRED)
 flexi_libraries_of(connectors connectors)
 flexi_library(flexi_apps_flows
   SOURCES addresses/address_template.cpp adapters/chained_actions.cpp addresses/endpoint_names.cpp
@@ -18,5 +17,5 @@ flexi_library(flexi_apps_flows
           mirrors/step_names.cpp mirrors/taken_columns.cpp
   LINKS flexi_apps_client flexi_formats flexi_pipeline flexi_steps flexi_journal flexi_table_sync ${connectors}
         flexi_access flexi_broker flexi_logger flexi_queue flexi_transport_http flexi_table_masks
-  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure fmt::fmt)
+  PRIVATE_LINKS OpenSSL::Crypto flexi_table_structure)
 flexi_test(mask_coverage_test SOURCES mirrors/mask_coverage_test.cpp LINKS flexi_apps_flows)
