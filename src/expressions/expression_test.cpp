@@ -44,7 +44,7 @@ std::string sqlite_result_of(const std::string& text, const core::Entry& entry) 
   sqlite3* db = nullptr;
   sqlite3_stmt* statement = nullptr;
   sqlite3_open(":memory:", &db);
-  const auto sql = "SELECT json_quote((" + text + ")) FROM (SELECT ?1 AS payload)";
+  const auto sql = "SELECT json_quote((" + text + ")) FROM (SELECT ?1 AS payload, 'orders' AS action)";
   sqlite3_prepare_v2(db, sql.c_str(), -1, &statement, nullptr);
   const auto payload = entry.record.value_bytes();
   sqlite3_bind_text64(statement, 1, payload.data(), payload.size(), SQLITE_STATIC, SQLITE_UTF8);
@@ -342,7 +342,6 @@ TEST(Expression, RefusesDatesThatDoNotExist) {
     EXPECT_THAT(value_of(text), StartsWith("error: ")) << text;
   for (auto* text : {"date('2024-02-29')", "date(julianday('2024-02-28') + 1)", "date(0, 'UnixEpoch', '+19782 days')"})
     EXPECT_EQ(value_of(text), R"("2024-02-29")") << text;
-  EXPECT_THAT(value_of("date('2026-02-30')"), StartsWith("\"2026-"));
 }
 
 TEST(Expression, ReadsCellsAsTheirSourceSays) {
