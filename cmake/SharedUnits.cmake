@@ -4,9 +4,9 @@
 
 set(FLEXI_UNIT_SOURCES 140)  # a larger library is a unit of its own
 
-# Such a unit needs up to 3 GiB, so a machine with many cores may not have the memory to use them all.
+# Such a unit needs up to 3.5 GiB, so a machine with many cores may not have the memory to use them all.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-math(EXPR jobs "${memory_mib} / 3072")
+math(EXPR jobs "${memory_mib} / 3584")
 if(jobs LESS 1)
   set(jobs 1)
 endif()

@@ -76,7 +76,7 @@ void tell(const NamedUsers& users, const char* what) {
 
 /// @param skipped what to say of the conflicts
 Result<void> report_import(const Imported& done, Parts parts, const std::vector<Place>& places, const char* skipped) {
-  std::cout << "imported " << counts_text(done.added, parts) << " into " << shown(places) << "; there already: " << counted(done.there, parts) << "\n";
+  std::cout << "imported " << counts_text(done.added, parts) << " into " << shown(places) << "; there already: " << counts_text(done.there, parts) << "\n";
   for (auto& conflict : done.conflicting) std::cerr << conflict << "\n";
   tell(done.unusable, "can't log in until they get a new password (flexiconnect users reset-password)");
   tell(done.too_long, "were skipped: their password hashes are too long for public.users. Run schemas/postgres/optional/widen_password.sql, "
