@@ -4,6 +4,7 @@
 execute_process(COMMAND readelf -p .note.dlopen ${CPACK_FLEXICONNECT} OUTPUT_VARIABLE notes COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX REPLACE "[][]" "" notes "${notes}")  # no list may hold them
 string(REGEX MATCHALL "lib[^\"]*[.]so[^\n]*" libraries "${notes}")
+list(REMOVE_DUPLICATES libraries)
 foreach(note ${libraries})
   string(REGEX REPLACE "\".*" "" library "${note}")
   execute_process(COMMAND dpkg-query -S "*-linux-gnu/${library}" OUTPUT_VARIABLE found COMMAND_ERROR_IS_FATAL ANY)

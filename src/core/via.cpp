@@ -64,7 +64,9 @@ std::uint16_t default_port(Via via) {
 }
 
 std::string list_schemes() {
-  return fmt::format("{}://", fmt::join(known().schemes | std::views::transform([](auto& scheme) { return scheme.name; }), "://, "));
+  return fmt::format("{}://",
+                     fmt::join(known().schemes | std::views::transform([](auto& scheme) { return scheme.name; }),
+                               "://, "));
 }
 
 Result<Via> read_via(std::string_view name, std::string_view where) {

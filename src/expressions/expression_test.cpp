@@ -68,18 +68,18 @@ TEST(Expression, ReadsAMessage) {
 
 TEST(Expression, ShowsTheSpellingOfAFieldThatItRefuses) {
   const core::Entry row{.record = {.value = R"({"total":"80"})"}, .is_csv_row = true};
-  for (const auto* text : {"payload->>'total' > 100", "100 < (payload ->> '$.total')",
-                           "json_extract(payload, '$.total') * 2"})
+  for (const auto* text :
+       {"payload->>'total' > 100", "100 < (payload ->> '$.total')", "json_extract(payload, '$.total') * 2"})
     EXPECT_THAT(result_of(text, row), HasSubstr("not a number (write $.total)")) << text;
   EXPECT_EQ(result_of("$.total > 100", row), "false");
   EXPECT_THAT(result_of("\"total\" > 100", row), HasSubstr("a field is written $.total"));
 }
 
 TEST(Expression, SeesAndDoesNothingElse) {
-    for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')",
-                       "readfile('x')", "payload +", "nothing", "1)) FROM (SELECT 1); DROP TABLE a; --",
-                       "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
-      EXPECT_THAT(value_of(text), StartsWith("refused")) << text;
+  for (auto* text : {"1)); SELECT ((1", "(SELECT count(*) FROM sqlite_master)", "load_extension('x')", "readfile('x')",
+                     "payload +", "nothing", "1)) FROM (SELECT 1); DROP TABLE a; --",
+                     "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT max(i) FROM n)"})
+    EXPECT_THAT(value_of(text), StartsWith("refused")) << text;
 }
 
 TEST(Expression, SaysWhatItCantRead) {

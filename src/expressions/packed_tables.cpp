@@ -142,7 +142,8 @@ int collate_packed(void*, int left_size, const void* left, int right_size, const
 
 int collate_times(void* document, int left_size, const void* left, int right_size, const void* right) {
   return sort_packed(std::string_view(static_cast<const char*>(left), left_size),
-                     std::string_view(static_cast<const char*>(right), right_size), **static_cast<Document**>(document));
+                     std::string_view(static_cast<const char*>(right), right_size),
+                     **static_cast<Document**>(document));
 }
 
 }  // namespace

@@ -69,7 +69,8 @@ std::string TextForm::encoding_problem() const {
   if (!charset.empty()) return "the text is not valid " + charset;
   if (!likely_charset.empty())
     return fmt::format("the text is not valid UTF-8: save the file as UTF-8, or name its charset, which looks like "
-                       "?charset={}", likely_charset);
+                       "?charset={}",
+                       likely_charset);
   return "the text is not valid UTF-8: save the file as UTF-8, or name its charset, as in ?charset=windows-1252";
 }
 

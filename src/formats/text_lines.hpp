@@ -12,8 +12,8 @@ namespace flexi::formats {
 /// How a text was saved.
 struct TextForm {
   runtime::TextStart start{};
-  char line_end = '\n';   ///< a CR before an LF is part of the line end
-  std::string charset{};  ///< empty: Unicode
+  char line_end = '\n';          ///< a CR before an LF is part of the line end
+  std::string charset{};         ///< empty: Unicode
   std::string likely_charset{};  ///< for the error, if it is not UTF-8 and names no charset
 
   /// Lines end with CR if the head has more lone CRs than LFs, as in exports for classic Mac OS.

@@ -61,7 +61,8 @@ struct DlopenNote {
 #define FLEXI_LATE_LIBRARY_OF(library, file, feature, priority) \
   FLEXI_DLOPEN_NOTE(library##_note, "[{\"soname\":[\"" file "\"],\"feature\":\"" feature "\",\"priority\":\"" priority "\"}]"); \
   inline constinit ::flexi::runtime::LateLibrary library(file)
+// Each unit has its own copy. Of inline variables in one section, GCC would keep or drop all with the first.
 #define FLEXI_DLOPEN_NOTE(name, text) \
-  [[gnu::section(".note.dlopen"), gnu::used, gnu::retain]] inline constexpr ::flexi::runtime::DlopenNote<sizeof(text)> name{.json = text}
+  [[gnu::section(".note.dlopen"), gnu::used, gnu::retain]] static constexpr ::flexi::runtime::DlopenNote<sizeof(text)> name{.json = text}
 /// Hides the global function of this name, whose header must be included.
 #define FLEXI_LATE(library, function) inline constinit ::flexi::runtime::LateFunction<decltype(::function)> function{library, #function}

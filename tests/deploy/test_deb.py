@@ -59,7 +59,7 @@ def test_every_setting_file_survives_an_upgrade_by_being_a_conffile(package):
 def late_libraries(package, priority):
     """Those that the program loads when it needs them."""
     notes = output("readelf", "-p", ".note.dlopen", package.path("/usr/bin/flexiconnect"))
-    return [name for name, its_priority in re.findall(r'"soname":\["(.+?)"\].*"priority":"(.+?)"', notes) if its_priority == priority]
+    return list({name for name, its_priority in re.findall(r'"soname":\["(.+?)"\].*"priority":"(.+?)"', notes) if its_priority == priority})
 
 
 def packages_in(package, field):

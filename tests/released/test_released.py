@@ -78,14 +78,16 @@ class TestPromises:
         assert checked.returncode == 0, checked.stdout + checked.stderr
 
     def test_schemas(self):
-        compare("promises/schemas",
+        compare(
+            "promises/schemas",
             promises.schemas(
                 pathlib.Path(os.environ["FLEXI_RECORD_SCHEMAS"]) if RECORDED else promises.ROOT / "schemas"
             ),
         )
 
     def test_routes(self, make_instance):
-        compare("promises/routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start())
+        compare(
+            "promises/routes", promises.answers(make_instance(settings={"FLEXI_QUEUE_RETRY_DELAY": "50ms"}).start())
         )
 
     def test_ways(self, make_instance, vhost):

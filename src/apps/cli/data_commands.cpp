@@ -84,7 +84,8 @@ constexpr const char* kTwice =
     "Kept messages are delivered at the next start, even if they have been delivered since the backup.\n";
 
 Result<Queued> ask(const Waiting& waiting) {
-  std::cerr << waiting_text(waiting) << ".\n" << kTwice << "Parked messages become dead letters, which you can replay.\n";
+  std::cerr << waiting_text(waiting) << ".\n"
+            << kTwice << "Parked messages become dead letters, which you can replay.\n";
   for (std::string answer;;) {
     std::cerr << "Keep or park them? [keep/park] " << std::flush;
     if (!std::getline(std::cin, answer)) return core::cancelled("nothing was restored");

@@ -123,8 +123,9 @@ std::string comment_sql(const std::string& table, const Column& column) {
 }
 
 std::string create_sql(const std::string& name, const Table& table) {
-  auto sql = "CREATE TABLE " + name + " (" +
-             runtime::joined(table.columns, [](auto& column) { return quoted_name(column.name) + " " + column.declared; });
+  auto sql = "CREATE TABLE " + name + " (" + runtime::joined(table.columns, [](auto& column) {
+               return quoted_name(column.name) + " " + column.declared;
+             });
   if (!table.key.empty()) sql += ", PRIMARY KEY (" + runtime::joined(table.key, quoted_name) + ")";
   sql += ");";
   for (const auto& column : table.columns)

@@ -45,8 +45,8 @@ class DuckdbMerge final : public tables::MergeDialect {
       return quoted_name(column.name) + " " + column.declared +
              (column.has_default() ? " DEFAULT (" + column.default_sql + ")" : "");
     };
-    FLEXI_TRY(parts_.session->execute("CREATE TEMP TABLE " + staging.name + " (" + runtime::joined(staged.columns, definition) +
-                                      ")"));
+    FLEXI_TRY(parts_.session->execute("CREATE TEMP TABLE " + staging.name + " (" +
+                                      runtime::joined(staged.columns, definition) + ")"));
     parts_.session->expect_join();
     return make_target_table(*parts_.session, name, std::move(staged), parts_.may_round, parts_.outcome);
   }

@@ -44,7 +44,8 @@ Result<void> read_chunk_rows(Session& session, const std::vector<Column>& column
   const auto value = [](const Column& column) {
     return quoted_name(column.name) + (column.is_cast ? "::" + sql_type(column.type) : "");
   };
-  FLEXI_TRY(session.stream("SELECT " + (columns.empty() ? "NULL" : runtime::joined(columns, value)) + " FROM " + from, convert));
+  FLEXI_TRY(session.stream("SELECT " + (columns.empty() ? "NULL" : runtime::joined(columns, value)) + " FROM " + from,
+                           convert));
   if (is_too_long) return core::invalid_argument("a row has more than 64 MiB, which is the limit");
   return core::ok();
 }

@@ -109,8 +109,9 @@ class StoredVectors final : public tables::StoredRows {
   /// Nobody else can have written the table.
   Result<std::optional<std::string>> end_list() override {
     const auto others = staging_.name + "_others";
-    FLEXI_TRY(session_.execute("CREATE TEMP TABLE " + others + " AS SELECT " + runtime::joined(staging_.key, quoted_name) +
-                               " FROM " + table_.name.sql() + " WHERE rowid IN (FROM " + row_ids() + ")"));
+    FLEXI_TRY(session_.execute("CREATE TEMP TABLE " + others + " AS SELECT " +
+                               runtime::joined(staging_.key, quoted_name) + " FROM " + table_.name.sql() +
+                               " WHERE rowid IN (FROM " + row_ids() + ")"));
     return std::optional(others);
   }
 

@@ -97,7 +97,9 @@ class DuckdbTable final : public tables::TargetTable {
   }
 
   std::optional<std::uint64_t> sample_definition(tables::SampleKind) const override {
-    return runtime::murmur64(runtime::joined(table_.columns, [](auto& column) { return column.name + " " + column.declared; }));
+    return runtime::murmur64(runtime::joined(table_.columns, [](auto& column) {
+      return column.name + " " + column.declared;
+    }));
   }
 
  private:

@@ -131,7 +131,7 @@ Result<std::optional<core::Record>> Shape::evaluate(const core::Entry& entry, st
       payload && !impl_->quotes_on_purpose && json.value().starts_with('"') &&
       is_quoted(json.value(), decode_names(payload.value(), impl_->shape->text(), arena)))
     return std::optional(selected);  // the expression yields the payload itself
-  document.set_root({});  // gives it the type and headers of JSON
+  document.set_root({});             // gives it the type and headers of JSON
   auto record = document.record();
   record.value = texts.emplace_back(std::move(json).value());
   if (record.headers.encoded.data() != entry.record.headers.encoded.data())

@@ -13,9 +13,10 @@ namespace flexi::runtime {
 namespace {
 
 /// By how their names begin: iconv knows hundreds, some of which have cost others dearly.
-constexpr std::string_view kOneByte[] = {"iso-8859-", "iso8859-", "iso_8859-", "latin", "windows-125", "cp125", "koi8-", "mac", "ibm8", "tis-620", "viscii"};
-constexpr std::string_view kManyBytes[] = {"shift_jis", "shift-jis", "sjis",    "euc-jp", "euc-kr",
-                                           "gb2312",    "gbk",       "gb18030", "big5", "uhc", "euc-tw"};
+constexpr std::string_view kOneByte[] = {"iso-8859-", "iso8859-", "iso_8859-", "latin",   "windows-125", "cp125",
+                                         "koi8-",     "mac",      "ibm8",      "tis-620", "viscii"};
+constexpr std::string_view kManyBytes[] = {"shift_jis", "shift-jis", "sjis", "euc-jp", "euc-kr", "gb2312",
+                                           "gbk",       "gb18030",   "big5", "uhc",    "euc-tw"};
 
 bool begins_as_one_of(std::span<const std::string_view> names, std::string_view name) {
   return std::any_of(names.begin(), names.end(), [name](auto known) { return name.starts_with(known); });

@@ -11,7 +11,6 @@
 
 #include "runtime/text/charset.hpp"
 
-
 namespace flexi::runtime {
 
 namespace {

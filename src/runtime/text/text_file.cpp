@@ -54,7 +54,8 @@ core::Result<std::string> without_mark(std::string bytes, OtherBytes others) {
   if (start.encoding != Encoding::utf8) {
     std::string text;
     const auto whole =
-        start.mark_bytes + append_as_utf8(text, std::string_view(bytes).substr(start.mark_bytes), charset_of(start.encoding));
+        start.mark_bytes +
+        append_as_utf8(text, std::string_view(bytes).substr(start.mark_bytes), charset_of(start.encoding));
     if (whole == bytes.size()) return text;
     return core::invalid_argument(place_in(text, text.size()) + ": the text is UTF-16 up to here, and " +
                                   hex(bytes[whole]) + " is not valid in it: save it as UTF-8");

@@ -166,7 +166,7 @@ std::string CssCascade::left_of(std::size_t sheet) const {
       if (stays)
         left.append(left.empty() ? "" : ",")
             .append(runtime::trimmed(std::string_view(text).substr(selector.text.begin,
-                                                           selector.text.end - selector.text.begin)));
+                                                                   selector.text.end - selector.text.begin)));
       whole = whole && stays;
     }
     if (left.empty()) edits.push_back({rule.range});

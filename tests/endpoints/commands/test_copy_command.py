@@ -178,5 +178,5 @@ def test_an_output_that_is_not_created_is_named(tmp_path):
 
 
 def test_a_quoted_name_in_a_filter_is_refused(tmp_path):
-    done = run_copy(tmp_path, "-", "-", "--when", '"total" > 100', stdin=b'{"total":1}\n', status=2)
+    done = run_copy(tmp_path, "-", "-", "--when", '"total" > 100', stdin=b'{"total":1}\n', status=1)
     assert (done.stdout, "a field is written $.total" in done.said) == (b"", True), done.said

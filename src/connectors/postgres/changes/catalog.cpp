@@ -298,8 +298,9 @@ Result<std::string> Catalog::fingerprint(std::uint32_t table) {
 }
 
 Result<bool> Catalog::is_unaltered(const CapturedTable& table) {
-  FLEXI_TRY(const auto rows, ask_prepared({std::string(kSelectCapturedFingerprint) + ", to_regclass($2::text)::oid = $1::oid",
-                                           {pg::number(table.oid), pg::text(table.quoted())}}));
+  FLEXI_TRY(const auto rows,
+            ask_prepared({std::string(kSelectCapturedFingerprint) + ", to_regclass($2::text)::oid = $1::oid",
+                          {pg::number(table.oid), pg::text(table.quoted())}}));
   return rows.text(0, 0) == table.fingerprint && rows.integer(0, 1) != 0;
 }
 

@@ -51,8 +51,9 @@ std::string_view without_framing(std::string_view message) {
 std::string range_query(const SnapshotTable& entry, const tables::KeyRange& range) {
   const auto& table = entry.table;
   const auto key = key_column_list(table);
-  auto sql = "COPY (SELECT " + runtime::joined(table.columns, [](auto& column) { return pg::quoted_name(column.name); }) +
-             " FROM " + table.only();
+  auto sql =
+      "COPY (SELECT " + runtime::joined(table.columns, [](auto& column) { return pg::quoted_name(column.name); }) +
+      " FROM " + table.only();
   sql += " WHERE " + (table.row_filter.empty() ? "true" : "(" + table.row_filter + ")");
   if (!range.after.empty()) sql += " AND (" + key + ") > (" + runtime::joined(range.after, quoted_literal) + ")";
   if (!range.until.empty()) sql += " AND (" + key + ") <= (" + runtime::joined(range.until, quoted_literal) + ")";
