@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "formats/guessed_charset.hpp"
 #include "runtime/config/typed_values.hpp"
 #include "runtime/text/charset.hpp"
 
@@ -67,10 +68,10 @@ std::optional<std::string_view> TextForm::decode(std::string_view bytes, std::st
 std::string TextForm::encoding_problem() const {
   if (start.encoding != Encoding::utf8) return "the text is not valid UTF-16";
   if (!charset.empty()) return "the text is not valid " + charset;
-  if (!likely_charset.empty())
+  if (!likely_charset.empty() && likely_charset != kWesternCharset)
     return fmt::format("the text is not valid UTF-8: save the file as UTF-8, or name its charset, which looks like "
-                       "?charset={}",
-                       likely_charset);
+                       "?charset={} (for a Western European language, use {})",
+                       likely_charset, kWesternCharset);
   return "the text is not valid UTF-8: save the file as UTF-8, or name its charset, as in ?charset=windows-1252";
 }
 

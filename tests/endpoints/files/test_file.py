@@ -120,9 +120,7 @@ def test_reads_a_table_as_it_was_saved(encoding, option, tmp_path):
 def test_says_that_a_table_has_another_charset(tmp_path):
     (tmp_path / "people.csv").write_bytes(TABLE.encode("cp1252"))
     with copying(tmp_path, "file:people.csv?format=csv", "-") as copy:
-        eventually(
-            lambda: "name its charset, which looks like ?charset=windows-1252" in copy.said(), "it says what to do"
-        )
+        eventually(lambda: "name its charset, as in ?charset=windows-1252" in copy.said(), "it says what to do")
 
 
 def test_a_table_comes_out_as_it_went_in(tmp_path):

@@ -151,17 +151,35 @@ def test_western_csv_is_read_with_a_note(tmp_path):
         ("cp1250", "Łódź Kraków Wiśniewski Gdańsk Michał Wrocław Dąbrowski Poznań Żaneta Śląsk"),
         ("cp1250", "Győr Szűcs Kovács Pécs Tóth Gergő Hódmezővásárhely László Erzsébet"),
         ("cp1250", "Győr"),
+        ("cp1250", "Málaga Córdoba León Mérida Cádiz Bogotá Panamá Querétaro Północny"),
+        ("cp1254", "Açores São Côte Réunion Curaçao Tomé Príncipe Adaları"),
         ("cp1254", "Eskişehir İstanbul Yılmaz Çelik Şahin Muğla Öztürk Ayşe Doğan"),
         ("cp1251", "Москва Иванов Казань Ольга"),
         ("shift_jis", "東京 大阪 さとう すずき 田中 やまだ"),
     ],
-    ids=["czech", "polish", "hungarian", "one-hungarian-name", "turkish", "russian", "japanese"],
+    ids=[
+        "czech",
+        "polish",
+        "hungarian",
+        "one-hungarian-name",
+        "one-polish-name",
+        "one-turkish-name",
+        "turkish",
+        "russian",
+        "japanese",
+    ],
 )
 def test_another_charset_is_refused_with_the_option_that_reads_it(tmp_path, charset, words):
     (tmp_path / "t.csv").write_text("n,s\n" + "".join(f"1,{word}\n" for word in words.split()), charset)
     [option] = set(re.findall(r"\?charset=[\w-]+", refusal(tmp_path, "t.csv", "y.db")))
     assert option in run_copy(tmp_path, "t.csv", "-", status=1).said
     assert synced(tmp_path, "t.csv" + option) == {"t": [["n", "s"], *([1, word] for word in words.split())]}
+
+
+@pytest.mark.parametrize("word", ["Müller", "café", "Zürich"])
+def test_a_letter_that_code_pages_share_is_read(tmp_path, word):
+    (tmp_path / "t.csv").write_text(f"n,s\n1,{word}\n", "cp1252")
+    assert synced(tmp_path, "t.csv") == {"t": [["n", "s"], [1, word]]}
 
 
 @pytest.mark.parametrize("rows", [0, 300])

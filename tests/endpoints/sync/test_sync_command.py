@@ -197,7 +197,8 @@ def test_the_first_format_of_the_state_is_read(tmp_path, shop, out):
     out.sql(f"CREATE TABLE flexiconnect_syncs AS SELECT 'users' AS name, '{state}' AS state")
     out.sql("CREATE TABLE users AS SELECT 9 AS id")
     assert "the last run masked" in refusal(tmp_path, shop.address("users"), out.address())
-    assert "came from file:jan.csv" in refusal(tmp_path, shop.address("users"), out.address(), "--mask=email=NULL")
+    masks = ["--mask=email=NULL", "--silence=not-masked"]
+    assert "came from file:jan.csv" in refusal(tmp_path, shop.address("users"), out.address(), *masks)
 
 
 def test_a_state_remembers_what_its_kept_rows_need(tmp_path, out):

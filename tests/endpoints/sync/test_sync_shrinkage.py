@@ -45,7 +45,7 @@ def test_a_database_has_a_limit_only_in_its_job(request: pytest.FixtureRequest, 
     shop = open_database(request, "sqlite", "shop")
     shop.sql("CREATE TABLE t (id integer PRIMARY KEY)")
     shop.sql("INSERT INTO t VALUES " + ", ".join(f"({n})" for n in range(300)))
-    job = f'[actions.shop]\nsync = true\nfrom = ["{shop.address()}"]\nto = ["out.db"]\nmax_deletes = 10\n'
+    job = f'[actions.shop]\nsync = true\nfrom = ["{shop.address()}"]\nto = ["out.db"]\nmax_deletes = "10"\n'
     (tmp_path / "flexiconnect.toml").write_text(job)
     sync(tmp_path, "shop", "--cursor=id")
     shop.sql("DELETE FROM t WHERE id < 290")

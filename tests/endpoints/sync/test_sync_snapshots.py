@@ -214,12 +214,13 @@ def test_the_snapshot_ends_with_the_last_read(tmp_path, source, target):
     create_tables(source)
     sync(tmp_path, source.address(), target.address())
     others = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND "
+    source.sql("INSERT INTO a VALUES (3, 3)")  # only a run that writes takes the lock
     with target.connect() as holder:
         holder.cursor().execute("BEGIN; LOCK a IN SHARE MODE")
         with syncing(tmp_path, source.address(), target.address(), "--jobs=1") as process:
             eventually(lambda: target.sql(others + "wait_event_type = 'Lock'"), "the first table waits")
             eventually(lambda: not source.sql(others + "xact_start IS NOT NULL"), "the source is free")
-            assert target.sql(others + "wait_event_type = 'Lock'")
+            eventually(lambda: target.sql(others + "wait_event_type = 'Lock'"), "the first table still waits")
             holder.cursor().execute("COMMIT")
             assert json.loads(process.communicate(timeout=60)[0])["unchanged"] == 2 * len(TABLES)
 
