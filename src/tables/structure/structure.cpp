@@ -96,7 +96,7 @@ class StructureParser {
   }
 
   void read_clause(DdlCursor& sql) {
-    const auto& keyword = sql.take_term().front().keyword;
+    const auto keyword = sql.take_term().front().keyword;
     if (keyword == "constraint") next_.name = sql.take().text;
     else if (keyword == "primary" || keyword == "null") next_.name.clear();
     else if (keyword == "auto_increment") add(Kind::identity);
