@@ -64,7 +64,7 @@ SLOW = (
 
 def pytest_addoption(parser):
     parser.addoption("--select", action="append", default=[], metavar="PREFIX[@PATTERN]", help="run only these tests (tests/support/selection.py)")
-    parser.addoption("--sample", metavar="SEED", help="run only some cases of each test that has many (tests/support/sampling.py)")
+    parser.addoption("--sample", metavar="SEED", help="run a fifth of the cases of each test (tests/support/sampling.py)")
 
 
 def pytest_ignore_collect(collection_path, config):

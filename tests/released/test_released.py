@@ -95,8 +95,9 @@ class TestPromises:
         with instance.client() as client:
             eventually(lambda: client.get("/readyz").status_code == 200, "RabbitMQ is connected", 60)
         compare("promises/ways", promises.ways(instance, vhost.url))
+        declared = promises.declared(vhost)
         for version in VERSIONS:  # its queues may still be there
-            compare(f"{version}/rabbitmq", promises.declared(vhost))
+            compare(f"{version}/rabbitmq", declared)
 
 
 @pytest.mark.skipif(not RECORDED, reason="records")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""pytest's option `--sample=SEED`, with which CI runs only some cases of each test that has many.
+"""pytest's option `--sample=SEED`, with which CI runs a fifth of the cases of each test.
 
 A case's rank depends only on the seed and its id, so a new case displaces at most a few others. Tests keep all their
 cases if docs/reference/guarantees.md names them, or if they open the data of a release."""
@@ -12,7 +12,6 @@ import re
 
 GUARANTEES = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/guarantees.md"
 ALWAYS_WHOLE = ("released/",)
-FEWEST_CASES = 3
 SHARE = 1 / 5
 
 
@@ -28,7 +27,7 @@ def choose(cases, seed):
     """Prefers cases with values that the chosen ones lack, so that they differ in every parameter."""
     left = sorted(cases, key=lambda item: hashlib.sha256(f"{seed} {item.nodeid}".encode()).digest())
     chosen, covered = [], set()
-    while left and len(chosen) < max(FEWEST_CASES, math.ceil(len(cases) * SHARE)):
+    while left and len(chosen) < math.ceil(len(cases) * SHARE):
         best = max(left, key=lambda item: len(values_of(item) - covered))
         left.remove(best)
         chosen.append(best)

@@ -333,7 +333,7 @@ def test_a_logger_with_the_contracts_grpc_alone(make_instance, contracts_logger,
         assert contracts_logger.seen.get(timeout=20).endswith(b"\x12\xf0\xa2\x04" + long.encode())
         contracts_logger.fail = "can't write"
         refused = post_log(client, unique, "b", via="grpc")
-        assert "can't write" in envelope(refused, 503)["message"] and refused.headers["x-flexi-sent"] == "maybe"
+        assert envelope(refused, 503)["message"] == "the service failed" and refused.headers["x-flexi-sent"] == "maybe"
         assert contracts_logger.seen.get(timeout=20) == log_request(unique, "b") and contracts_logger.seen.empty(), (
             "not repeated"
         )

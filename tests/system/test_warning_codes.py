@@ -97,17 +97,19 @@ def test_a_retry_with_new_cell_options_says_that_earlier_rows_stay(tmp_path):
     assert done.returncode == 0 and notice in done.stderr, done.stderr
 
 
-@pytest.mark.parametrize("command", [["check-config"], ["try", "orders"]], ids=" ".join)
-def test_checks_print_it_unless_it_is_silenced(tmp_path, command):
-    flow = action(to=[{"url": "file:out", "when": "true"}], when="false")
+@pytest.mark.parametrize(
+    ("command", "code"), [("check-config", "expression-overridden"), ("try orders", "name-ambiguous")]
+)
+def test_checks_print_it_unless_it_is_silenced(tmp_path, command, code):
+    flow = action(to=[{"url": "file:out", "when": "id != ''"}], when="false")
 
     def count(setting):
         (tmp_path / "flexiconnect.toml").write_text(setting + flow)
-        done = run_cli(*command, cwd=tmp_path, stdin="{}")
+        done = run_cli(*command.split(), cwd=tmp_path, stdin='{"id":1}')
         assert done.returncode == 0, done.stderr
-        return done.stderr.count("warning: [expression-overridden] ")
+        return done.stderr.count(f"warning: [{code}] ")
 
-    assert (count(""), count('silence_warnings = ["expression-overridden"]\n')) == (1, 0)
+    assert (count(""), count(f'silence_warnings = ["{code}"]\n')) == (1, 0)
 
 
 def test_an_unknown_code_is_refused(tmp_path):
