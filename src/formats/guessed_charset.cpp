@@ -31,7 +31,7 @@ std::string ask_uchardet(std::string_view head) {
 
 /// uchardet takes a text with few accents for Western, but these letters would then be garbled without an error.
 std::string_view checked_western(std::string_view head, bool has_language) {
-  static const RE2 kPolish(R"([A-Za-z][\xa3\xa5\xaf\xb3\xb9\xba\xbf][a-z])", RE2::Latin1);  // ł as ³, and the like
+  static const RE2 kPolish(R"(\pL[\xa3\xa5\xaf\xb3\xb9\xba\xbf][a-z])", RE2::Latin1);  // ł as ³, and the like
   const bool may_be_hungarian = !has_language && head.find_first_of("\xd5\xdb\xf5\xfb") != head.npos;  // ő and ű
   if (may_be_hungarian || RE2::PartialMatch({head.data(), head.size()}, kPolish)) return "windows-1250";
   return head.find_first_of("\xd0\xdd\xde\xf0\xfd\xfe") != head.npos ? "windows-1254" : kWesternCharset;  // ğ, ı and ş
